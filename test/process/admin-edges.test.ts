@@ -61,7 +61,7 @@ it.each(SEEDS)(
     await using deadMember = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
     await once(deadMember, 'listening');
     const url = `ws://127.0.0.1:${(deadMember.address() as AddressInfo).port}`;
-    const nodes = await embeddedCluster({ snapshotEntries: 20, electionMs: 3_000 });
+    const nodes = await embeddedCluster({ snapshotEntries: 20 });
     const { dir, file } = await findCluster({ home: nodes.home });
     using cluster = await RawCluster.open(dir, file.nodes);
     const edges = new EdgeValues(createSeededRandom(seed), {

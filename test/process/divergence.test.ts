@@ -39,7 +39,11 @@ describe('a node that comes back with other data than it had', () => {
     await writeOtherData(dir, file, odd, 'b', 'wrong b');
     await cluster.startNode(odd);
 
-    const found = await until(async () => (await client.status(odd).catch(() => null))?.divergence ?? null);
+    const found = await until(async () => {
+      const divergence = (await client.status(odd).catch(() => null))?.divergence;
+      // The node serves until the second peer has disagreed too.
+      return divergence?.stopped === true ? divergence : null;
+    });
     expect(found).toMatchObject({ stopped: true, from: ids(3).filter((id) => id !== odd) });
     const sentence = `${odd} does not serve: its data after entry ${found.index} differ from those of ${found.from.join(', ')}, a majority.`;
     expect((await readLastLogFileLines(dir, odd, 20)).join('\n')).toContain(sentence);

@@ -68,7 +68,7 @@ it.each(SEEDS)(
   'replicates, watches, backs up and reloads the edge values of every field (seed %i)',
   async (seed) => {
     const random = createSeededRandom(seed);
-    const nodes = await embeddedCluster({ snapshotEntries: 50, electionMs: 3_000 });
+    const nodes = await embeddedCluster({ snapshotEntries: 50 });
     using cluster = await open(nodes.home);
     const watched = new Map<string, KeyValue>();
     let progress: object = {};

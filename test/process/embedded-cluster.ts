@@ -37,6 +37,12 @@ export type EmbeddedClusterOptions = Omit<StartClusterOptions, 'count' | 'engine
 };
 
 const REFRESH_MS = 2_000;
+/**
+ * A stall of the test stalls all of its nodes, and after an election timeout the leader would step down. A failover after
+ * `stopNode` does not wait for this timeout. A test in which it must expire, or which shows that no node is elected,
+ * sets a shorter `electionMs`.
+ */
+const ELECTION_MS = 3_000;
 
 /** Starts a node inside this process. The caller stops it. A fatal error of the node fails the test run. */
 export async function startEmbeddedNode(
@@ -69,9 +75,9 @@ export class EmbeddedCluster {
   }
 
   /** Resolves when all nodes serve. The caller closes the cluster. */
-  static async start({ nodes = 3, ...options }: EmbeddedClusterOptions = {}): Promise<EmbeddedCluster> {
+  static async start({ nodes = 3, electionMs = ELECTION_MS, ...options }: EmbeddedClusterOptions = {}): Promise<EmbeddedCluster> {
     const home = await createTestHome();
-    const { dir, file: withoutPorts } = await createClusterFolder({ ...options, home: home.path, count: nodes });
+    const { dir, file: withoutPorts } = await createClusterFolder({ ...options, electionMs, home: home.path, count: nodes });
     const file = await completeEtcdApi(dir, withoutPorts, true);
     if (file !== withoutPorts) await writeClusterConfig(dir, file);
     const ids = file.nodes.map(({ id }) => id);

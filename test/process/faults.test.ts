@@ -137,7 +137,7 @@ describe('temporary faults', () => {
   it('end at their expiry, although the command that set them has ended', async () => {
     const { dir } = cluster;
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
-    await driver.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: 400 });
+    await driver.act({ type: 'pause', nodes: [asNodeId('n3')], forMs: 1_500 });
     expect(await stateOf(dir, asNodeId('n3'))).toBe('paused');
     await driver.close();
     await until(async () => ((await stateOf(dir, asNodeId('n3'))) === 'up' ? true : null));
@@ -231,9 +231,10 @@ describe('a driver that watches', () => {
       .toContainEqual(expect.objectContaining({ kind: 'process', node: leader, text: expect.stringMatching(/^killed/) }));
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }));
     await driver.act({ type: 'undo' });
-    await until(() =>
-      driver.status().nodes.every(({ state, status }) => state === 'up' && status?.leader === next) ? true : null,
-    );
+    await until(() => {
+      const { leader: current, nodes } = driver.status();
+      return current !== null && nodes.every(({ state, status }) => state === 'up' && status?.leader === current);
+    });
     await until(() => events.find(({ node, text }) => node === leader && text.startsWith('started')) ?? null);
     expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }));
   });

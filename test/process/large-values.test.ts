@@ -31,7 +31,7 @@ describe('a value of almost 1 MiB', () => {
   });
 });
 
-const pair = sharedEmbeddedCluster({ nodes: 2, electionMs: 3_000 });
+const pair = sharedEmbeddedCluster({ nodes: 2 });
 
 const READS = [
   ['kv.cas', () => ({ key: 'a', expect: '', value: '' })],

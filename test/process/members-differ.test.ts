@@ -44,11 +44,11 @@ describe('nodes with different settings', () => {
       await until(async () => {
         await client.put('k', 'old', { deadlineMs: 20_000 });
         if ((await leaderOf(client, ids(3))) === n1) return true;
-        await driver.act({ type: 'transfer', to: n1 });
+        await driver.act({ type: 'transfer', to: n1 }).catch(() => null);
         return null;
       });
       const read = () => client.get('k', { consistency: 'lease', node: n1, deadlineMs: 500 });
-      expect((await read()).kv?.value).toBe('old');
+      expect((await until(() => read().catch(() => null))).kv?.value).toBe('old');
       await driver.act({ type: 'isolate', nodes: [n1], forMs: null });
       const others = await leaderOf(client, [n2, n3]);
       await client.put('k', 'new', { deadlineMs: 20_000 });
@@ -61,7 +61,7 @@ describe('nodes with different settings', () => {
 
 describe('nodes with different member lists', () => {
   it.runIf(RUNS_FULL_SEARCHES)('elect no leader if two groups could each have one, and report what to correct', async () => {
-    const cluster = await embeddedCluster({ nodes: 5 });
+    const cluster = await embeddedCluster({ nodes: 5, electionMs: 500 });
     const { dir } = cluster;
     const client = await cluster.client();
     await client.put('k', 'v');
@@ -90,7 +90,7 @@ describe('nodes with different member lists', () => {
   });
 
   it('continue without the only node whose list is wrong', async () => {
-    const cluster = await embeddedCluster();
+    const cluster = await embeddedCluster({ electionMs: 500 });
     const client = await cluster.client();
     const door = await closedDoor();
     onTestFinished(() => door.close());

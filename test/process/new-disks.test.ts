@@ -25,12 +25,12 @@ async function loseDisk(cluster: EmbeddedCluster, id: NodeId): Promise<void> {
 
 describe('a node that comes back with an empty data folder', () => {
   it.runIf(RUNS_FULL_SEARCHES)('causes no election, is refilled by the leader, and then votes again', async () => {
-    const cluster = await embeddedCluster();
+    const cluster = await embeddedCluster({ electionMs: 500 });
     const { dir } = cluster;
     const client = await cluster.client();
+    for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
     const leader = await leaderOf(client, ids(3));
     const { term } = await client.status(leader);
-    for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
     const [victim = N1, other = N2] = ids(3).filter((id) => id !== leader);
     await loseDisk(cluster, victim);
     await cluster.startNode(victim);
@@ -54,7 +54,7 @@ describe('a node that comes back with an empty data folder', () => {
 
 describe('two of three nodes that come back with empty data folders', () => {
   it('do not serve without the third, and tell a running client why', async () => {
-    const cluster = await embeddedCluster();
+    const cluster = await embeddedCluster({ electionMs: 500 });
     const client = await cluster.client();
     // The client asks the former leader first, so that node is one of the empty ones.
     const leader = await leaderOf(client, ids(3));

@@ -13,7 +13,7 @@ import { crashNode } from './embedded-nodes.ts';
 import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const healedCluster = sharedEmbeddedCluster();
+const healedCluster = sharedEmbeddedCluster({ electionMs: 500 });
 let cluster: EmbeddedCluster;
 beforeEach(async () => {
   cluster = await healedCluster();

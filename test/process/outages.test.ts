@@ -10,7 +10,7 @@ import { sharedCluster } from './in-home.ts';
 
 const PATIENCE = { timeout: 30_000 };
 const processes = sharedCluster();
-const embedded = sharedEmbeddedCluster();
+const embedded = sharedEmbeddedCluster({ electionMs: 500 });
 
 const FAULTS = [
   'kill followers',

@@ -18,7 +18,7 @@ const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'faili
 
 /** Only n3 is a process, for a scenario that signals no other node. */
 async function startMixed({ nodes, snapshotEntries }: ScenarioClusterSpec, signal: AbortSignal): Promise<LiveEnvironment> {
-  const cluster = await embeddedCluster({ nodes, ...(snapshotEntries !== null && { snapshotEntries }) });
+  const cluster = await embeddedCluster({ nodes, electionMs: 500, ...(snapshotEntries !== null && { snapshotEntries }) });
   await moveToProcess(cluster, 'n3');
   const driver = await openLocalCluster('default', { home: cluster.home });
   return new LiveEnvironment({ driver, token: cluster.token, signal, close: () => driver.close() });

@@ -12,10 +12,11 @@ const ENTRIES = 20;
 const KEYS = 120;
 /** The puts of a batch share a log entry. */
 const BATCH = 5;
+const ELECTION_MS = 1_000;
 
 describe('a cluster that takes snapshots', () => {
   it('compacts its log, sends a snapshot to a node that was down, and has every key after a restart', async () => {
-    const cluster = await embeddedCluster({ snapshotEntries: ENTRIES });
+    const cluster = await embeddedCluster({ snapshotEntries: ENTRIES, electionMs: ELECTION_MS });
     const { dir } = cluster;
     const client = await cluster.client();
     /** Returns the index of the last entry. */
@@ -31,10 +32,10 @@ describe('a cluster that takes snapshots', () => {
     const away = ids(3).find((id) => id !== leader) ?? leader;
     const awayFrom = await write(0, KEYS / 3);
     await cluster.stopNode(away);
-    // The leader keeps the log for a follower that answered within the last second.
+    // The leader keeps the log for a follower that answered within two election timeouts.
     await until(async () => {
       const { peers } = await client.status(leader);
-      return (peers.find(({ id }) => id === away)?.heardAgoMs ?? 0) > 1_000 ? true : null;
+      return (peers.find(({ id }) => id === away)?.heardAgoMs ?? 0) > 2 * ELECTION_MS;
     });
     for (let part = 1, index = awayFrom; part < 3; part += 1) {
       const indexBefore = index;

@@ -187,7 +187,7 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
 }
 
 describe('the console on a running cluster', () => {
-  const healedCluster = sharedEmbeddedCluster();
+  const healedCluster = sharedEmbeddedCluster({ electionMs: 500 });
   let cluster: EmbeddedCluster;
   const open = (...options: OpenOptions) => openScreen(cluster.home, ...options);
   beforeEach(async () => {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { connectRpcSocket, dialWebSocket, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
@@ -21,7 +21,7 @@ let connections: ConnectionTable;
 const identities: AuthenticatedCaller[] = [];
 const echo = new Map([['echo', (params: unknown) => params]]);
 
-beforeEach(async () => {
+async function serve(limits: { handshakeMs?: number } = {}): Promise<void> {
   connections = new ConnectionTable();
   server = await startWebSocketServer({
     self: asNodeId('n1'),
@@ -33,14 +33,16 @@ beforeEach(async () => {
     port: 0,
     tls: member('n1'),
     log: () => {},
-    handshakeMs: 200,
+    ...limits,
     connections,
     onConnection: (socket: WebSocket, identity) => {
       identities.push(identity);
       new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {} });
     },
   });
-});
+}
+
+beforeEach(() => serve());
 
 afterEach(async () => {
   identities.length = 0;
@@ -88,12 +90,14 @@ describe('under TLS', () => {
     expect(identities).toEqual([]);
   });
 
-  it('an admitted client stays longer than a stranger may', async () => {
-    const socket = await connectRpcSocket(
-      { url: url(), token: TOKENS.client, tls: { ca } },
-      { handlers: new Map(), log: () => {} },
-    );
-    // Nothing tells when the time of strangers is up but a stranger's end.
+  it('an authenticated connection outlasts the time limit of handshakes', async () => {
+    await server.close();
+    await serve({ handshakeMs: 200 });
+    const connect = () =>
+      connectRpcSocket({ url: url(), token: TOKENS.client, tls: { ca } }, { handlers: new Map(), log: () => {} });
+    // On a busy machine, a handshake may miss so short a limit.
+    const socket = await vi.waitFor(connect, 20_000);
+    // The limit has passed when the server closes a connection that sent nothing.
     await (await RawClient.connect(server.port)).closed;
     expect(await socket.request('echo', { n: 2 })).toEqual({ n: 2 });
     socket.terminate();

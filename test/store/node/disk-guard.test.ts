@@ -17,6 +17,7 @@ import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
 import { copyLiveFolder, removeLiveFolder } from '../../support/live-folder.ts';
 import {
   call,
+  callLeader,
   configure,
   create,
   eventually,
@@ -73,7 +74,7 @@ describe('a copy of a member', () => {
     copyLiveFolder(join(root, 'n3'), join(root, 'old'));
     ports.delete('n3');
     configure('n3', THREE);
-    await call('n1', 'cluster.updateMember', { id: 'n3', url: urlOf('n3') });
+    await eventually(() => callLeader('cluster.updateMember', { id: 'n3', url: urlOf('n3') }));
     await start('n3');
     await expectUntouched();
     await knows('n1', 'n3');
@@ -84,6 +85,7 @@ describe('a copy of a member', () => {
     await eventually(async () =>
       expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'second', copy: { url: oldUrl }, member: { url: urlOf('n3') } }),
     );
+    await lead('n1');
     await stop('n3', 'old');
     await start('old');
     // The leader tries the old address too, and gives no leave to refill there.

@@ -57,7 +57,7 @@ describe('members.json', () => {
       const members = at('n1', 'n2', 'n3').slice(0, count);
       writer.update(new Map(members.map(({ id, url }) => [asNodeId(id), url])));
     }
-    await vi.waitFor(() => expect(readMembersFile(folder)?.members).toHaveLength(3));
+    await writer.written;
     expect(readMembersFile(folder)).toEqual({ members: at('n1', 'n2', 'n3'), configured: at('n1') });
     expect(log).not.toHaveBeenCalled();
     expect(readFileSync(join(folder, 'members.json'), 'utf8')).toContain('n3');
@@ -66,7 +66,7 @@ describe('members.json', () => {
   it('logs a failure to write it', async () => {
     const log = vi.fn();
     new MembersFileWriter(createRealHost(), join(folder, 'missing'), at('n1'), log).update(new Map());
-    await vi.waitFor(() => expect(log).toHaveBeenCalledWith('warn', expect.stringContaining('node.json'), expect.anything()));
+    await expect.poll(() => log).toHaveBeenCalledWith('warn', expect.stringContaining('node.json'), expect.anything());
     expect(readMembersFile(join(folder, 'missing'))).toBeNull();
   });
 });

@@ -24,9 +24,9 @@ function cluster(...answers: (RpcError | null)[]) {
       if (answer !== null && answer !== undefined) throw answer;
     },
   } as unknown as ChangeRequestOptions['admin'];
-  const requester = { admin, nodes: () => nodes.map(({ id }) => id), timeoutMs: 300 };
-  const change = (method: Parameters<typeof requestMembershipChange>[1], id: string) =>
-    requestMembershipChange(requester, method, { id, force: false });
+  const requester = { admin, nodes: () => nodes.map(({ id }) => id) };
+  const change = (method: Parameters<typeof requestMembershipChange>[1], id: string, timeoutMs = 15_000) =>
+    requestMembershipChange({ ...requester, timeoutMs }, method, { id, force: false });
   return { asked, change };
 }
 
@@ -43,7 +43,7 @@ it('reports a removal only when a leader confirms that it is complete', async ()
   await change('cluster.removeMember', N3);
   expect(asked).toHaveLength(3);
   const unfinished = Array.from({ length: 100 }, () => refused('change-under-way'));
-  await expect(cluster(null, ...unfinished).change('cluster.removeMember', N3)).rejects.toMatchObject({
+  await expect(cluster(null, ...unfinished).change('cluster.removeMember', N3, 300)).rejects.toMatchObject({
     kind: 'UNKNOWN_OUTCOME',
   });
 });
@@ -56,7 +56,7 @@ it('passes on the refusal of a change that was made before', async () => {
 it('does not say that nothing was changed when no leader has answered', async () => {
   const silent = Array.from({ length: 100 }, () => new RpcError('UNKNOWN_OUTCOME'));
   const error = await cluster(...silent)
-    .change('cluster.removeMember', N3)
+    .change('cluster.removeMember', N3, 300)
     .catch((thrown) => thrown);
   expect(commandResultFromError(error, true).lines).toEqual([
     '(unknown) No leader answered in time. The change may have been made.',

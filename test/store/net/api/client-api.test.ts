@@ -331,9 +331,14 @@ describe('a follower', () => {
   });
 
   it('lets a write through whose answer is lost on a one-way cut', async () => {
-    const { leader, follower } = await pair({ fate: (from) => (from === 'n1' ? 'drop' : { delaysMs: [1] }) });
-    const put = (await follower.client()).request('kv.put', { key: 'a', value: '1', deadlineMs: 50 });
+    let isCut = false;
+    const { leader, follower } = await pair({ fate: (from) => (isCut && from === 'n1' ? 'drop' : { delaysMs: [1] }) });
+    const client = await follower.client();
+    // The follower connects to the leader for its first write, which may take longer than the deadline below.
+    await client.request('kv.put', { key: 'first', value: '' });
+    isCut = true;
+    const put = client.request('kv.put', { key: 'a', value: '1', deadlineMs: 50 });
     await expect(put).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
-    expect(leader.service.proposed).toHaveLength(1);
+    await expect.poll(() => leader.service.proposed).toHaveLength(2);
   });
 });
