@@ -18,7 +18,7 @@ export function setTheme(state: State, theme: ThemeName): State {
 }
 
 export function setWritable(state: State, on: boolean): State {
-  if (state.torture !== null) return notify(state, readOnlyReason(state) ?? '', 'warn');
+  if (state.replay || state.torture !== null) return notify(state, readOnlyReason(state) ?? '', 'warn');
   const text = on
     ? `Changes are allowed. Press ${keyFor(state.keymap, 'write')} for read-only.`
     : `Read-only. Press ${keyFor(state.keymap, 'write')} to allow changes.`;

@@ -67,6 +67,7 @@ export class ConsoleLessonController implements LessonController {
   readonly preview: LessonController['preview'] = async (kind, name) => {
     if (kind === 'scenario') return this.#player().preview(name);
     const lesson = (await import('../../lab/lesson/lessons.ts')).findLesson(name);
+    if (this.#driver.logRows === undefined) assertPlayable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     // A running lesson may have added a node, which leaves with it.
     if (this.#class === null) this.#assertSize(lesson);
     return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
@@ -120,7 +121,7 @@ export class ConsoleLessonController implements LessonController {
 
   async #begin(lesson: Lesson, progress: InstanceType<ProgressStore>, language: LessonLanguage): Promise<void> {
     const leaving = new AbortController();
-    assertPlayable(this.#driver.status(), 'lesson', onOwnCluster(lesson.name));
+    assertPlayable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     this.#assertSize(lesson);
     const env = await environmentOf(this.#driver, leaving.signal);
     const { LessonRun } = await import('../../lab/lesson/run.ts');

@@ -50,7 +50,7 @@ export class ConsoleScenarioPlayer {
     const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../../lab/commands/scenario-files.ts');
     const { script } = readScenarioScript(resolveScenarioPath(name), null);
     const status = this.#driver.status();
-    if (script.shape.nodes !== listVoters(status).length) this.#check(name, script);
+    if (this.#driver.logRows === undefined || script.shape.nodes !== listVoters(status).length) this.#check(name, script);
     return `in ${status.name} it ${new Cast(status).toNodes(describeChanges(script))} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
   }
 
@@ -77,7 +77,7 @@ export class ConsoleScenarioPlayer {
     assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
     if (shape.snapshotEntries !== null)
       throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
-    assertPlayable(this.#driver.status(), 'scenario', next);
+    assertPlayable(this.#driver, 'scenario', next);
   }
 
   async #start(script: ScenarioScript): Promise<void> {

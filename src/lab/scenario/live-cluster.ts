@@ -46,6 +46,8 @@ export async function adoptClusterForScenario(
   try {
     const { dir, name } = driver.status();
     if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
+    if (driver.logRows === undefined)
+      throw new Error(`scenarios and lessons read the Raft log, which ${name} does not show: leave out --cluster`);
     await driver.refresh(REFRESH_MS);
     const voters = listVoters(driver.status()).length;
     if (nodes !== null && voters !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);

@@ -465,3 +465,9 @@ describe('events', () => {
     expect(press(typed, ['enter', 'escape']).state.filters['events']).toBe('');
   });
 });
+
+it('does not claim to allow changes in a recording', () => {
+  const { state } = send({ ...consoleState(), replay: true, writable: false }, { type: 'writable', on: true });
+  expect(state.writable).toBe(false);
+  expect(screenText(state)).not.toContain('Changes are allowed');
+});

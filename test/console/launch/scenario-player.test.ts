@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ConsoleScenarioPlayer } from '../../../src/console/launch/scenario-player.ts';
+import { adoptClusterForScenario } from '../../../src/lab/scenario/live-cluster.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 
@@ -23,6 +24,16 @@ describe(':scenario', () => {
       message: expect.stringContaining(problem),
       next: expect.stringMatching(/\w/),
     });
+  });
+
+  // The bug: on etcd, a scenario moved the leader and then failed with HTTP 404.
+  it('refuses a cluster that does not show its log, before it changes anything', async () => {
+    const { logRows: _, ...driver } = new FakeDriver(fakeClusterStatus(5));
+    await expect(new ConsoleScenarioPlayer(driver).play('leader-killed')).rejects.toThrow('which this cluster does not show');
+    await expect(new ConsoleScenarioPlayer(driver).preview('leader-killed')).rejects.toThrow('does not show');
+    const adopted = adoptClusterForScenario(driver, { nodes: 5, snapshotEntries: null }, new AbortController().signal);
+    await expect(adopted).rejects.toThrow('does not show');
+    expect(driver.acted).toEqual([]);
   });
 
   it('names the nearest scenario for a wrong name', async () => {

@@ -1,6 +1,7 @@
 /** `refill` copies a node's data from the leader again. It first shows what only this node has, and keeps the old data. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
@@ -30,6 +31,9 @@ export const REFILL_NODE_COMMAND = defineCommand({
   effect: ({ flags }) => (flags.yes ? 'changes' : 'reads'),
   run: async (context, args) => {
     const { driver } = context;
+    const otherEngine = driver.snapshots?.engineName;
+    if (otherEngine !== undefined)
+      throw new ClusterError(`refill is not available for ${otherEngine}. To replace a member, see raftkv-tui member --help.`);
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();

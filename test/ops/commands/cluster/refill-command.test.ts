@@ -141,6 +141,13 @@ describe('refill', () => {
     expect([exit, driver.actions]).toEqual([1, []]);
   });
 
+  it('refuses another engine instead of recommending --yes', async () => {
+    const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
+    Object.assign(driver, { snapshots: { engineName: 'etcd' } });
+    const { exit, lines } = await runShellLine('refill n3', contextOf(driver));
+    expect([exit, lines[0]]).toEqual([1, expect.stringContaining('refill is not available for etcd')]);
+  });
+
   it('refuses the leader, and does nothing in a read-only console', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
