@@ -55,17 +55,21 @@ function overwrite(path: string, position: number, bytes: Buffer): void {
 it('reports no file that is being written, replaced or compacted', async () => {
   const { checker, logged, needed } = await startChecked(10);
   const seen = new Set<string>();
-  let isWriting = true;
-  const writing = write(35).finally(() => {
-    isWriting = false;
-  });
-  while (isWriting) {
-    await checker.checkAll();
-    for (const { path } of needed()) seen.add(basename(path));
+  const countSeen = (suffix: string): number => [...seen].filter((name) => name.endsWith(suffix)).length;
+  // On a slow disk, one round of writes may end before the second snapshot does.
+  for (let round = 0; round < 20 && (countSeen('.snap') < 2 || countSeen('.log') < 2); round += 1) {
+    let isWriting = true;
+    const writing = write(35).finally(() => {
+      isWriting = false;
+    });
+    while (isWriting) {
+      await checker.checkAll();
+      for (const { path } of needed()) seen.add(basename(path));
+    }
+    await writing;
   }
-  await writing;
-  expect([...seen].filter((name) => name.endsWith('.snap')).length).toBeGreaterThan(1);
-  expect([...seen].filter((name) => name.endsWith('.log')).length).toBeGreaterThan(1);
+  expect(countSeen('.snap')).toBeGreaterThan(1);
+  expect(countSeen('.log')).toBeGreaterThan(1);
   expect(logged).toEqual([]);
 });
 
