@@ -83,8 +83,13 @@ export class EmbeddedCluster {
     const ids = file.nodes.map(({ id }) => id);
     const cluster = new EmbeddedCluster(home, dir, await readAccessToken(dir, 'client'), ids);
     await writeNodeConfigs(dir, file, ids);
-    for (const id of ids) await cluster.startNode(id, { isNewCluster: true });
-    await cluster.settle();
+    try {
+      for (const id of ids) await cluster.startNode(id, { isNewCluster: true });
+      await cluster.settle();
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
     return cluster;
   }
 
