@@ -14,7 +14,13 @@ rmSync(`${ROOT}dist`, { recursive: true, force: true });
 mkdirSync(`${ROOT}dist`);
 // The time of this file tells changed-files.ts which edits the build may have missed.
 writeFileSync(`${ROOT}dist/building`, '');
-const { status } = spawnSync(process.execPath, [TSC, '-p', `${ROOT}tsconfig.json`, ...process.argv.slice(2)], { stdio: 'inherit' });
+// A failed build leaves no entry point, so the launcher and prepare.mjs do not take it for a whole one.
+process.on('exit', (code) => {
+  if (code !== 0) rmSync(`${ROOT}dist/cli/main.js`, { force: true });
+});
+const { status } = spawnSync(process.execPath, [TSC, '-p', `${ROOT}tsconfig.json`, ...process.argv.slice(2)], {
+  stdio: 'inherit',
+});
 if (status !== 0) process.exit(status ?? 1);
 await import('./bundle.mjs');
 renameSync(`${ROOT}dist/building`, `${ROOT}dist/built`);

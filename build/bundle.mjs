@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
-import { notingPackages, noticesText } from './notices.mjs';
+import { noticesText, notingPackages } from './notices.mjs';
 
 const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 

@@ -19,7 +19,9 @@ const SCALARS: Readonly<Record<string, string>> = {
 /** Returns the text of each file by its name. */
 export function generateFiles(): Readonly<Record<string, string>> {
   const path = createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto');
-  const own = ['lock', 'election', 'downgrade-info'].map((name) => fileURLToPath(new URL(`proto/${name}.proto`, import.meta.url)));
+  const own = ['lock', 'election', 'downgrade-info'].map((name) =>
+    fileURLToPath(new URL(`proto/${name}.proto`, import.meta.url)),
+  );
   const root = new protobuf.Root().loadSync([path, ...own], { keepCase: true });
   // etcd 3.6 has added these fields, and the package has the definitions of 3.5.
   const status = root.lookupType('StatusResponse');

@@ -2,7 +2,7 @@
  * Bundles the libraries that other programs import. Their code is CommonJS, and the ES module entries only export it again, so
  * a program that both imports and requires them has one copy of each class.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
@@ -18,7 +18,8 @@ const BUILTIN = '\0node-';
 const builtinsWithoutRequire = {
   name: 'builtins-without-require',
   resolveId: (id) => (isBuiltin(id) ? BUILTIN + id.replace(/^node:/, '') : null),
-  load: (id) => (id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('node:${id.slice(BUILTIN.length)}');` : null),
+  load: (id) =>
+    id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('node:${id.slice(BUILTIN.length)}');` : null,
 };
 
 const realSleep = {
@@ -27,7 +28,16 @@ const realSleep = {
   load: (id) => (id === '\0sleep' ? `export { sleep as setTimeout } from ${JSON.stringify(REAL_TIME)};` : null),
 };
 
-const GLOBALS = ['Date', 'performance', 'queueMicrotask', 'setImmediate', 'setInterval', 'setTimeout', 'clearInterval', 'clearTimeout'];
+const GLOBALS = [
+  'Date',
+  'performance',
+  'queueMicrotask',
+  'setImmediate',
+  'setInterval',
+  'setTimeout',
+  'clearInterval',
+  'clearTimeout',
+];
 
 /** The modules that importing an entry loads at once, by entry. */
 const eagerModules = new Map();
@@ -61,7 +71,15 @@ await build({
   },
   checks: { ineffectiveDynamicImport: false },
   plugins: [realSleep, builtinsWithoutRequire, notingPackages],
-  output: { dir: `${DIST}lib`, format: 'cjs', strict: true, entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs', comments: false, codeSplitting: { groups: eagerChunks } },
+  output: {
+    dir: `${DIST}lib`,
+    format: 'cjs',
+    strict: true,
+    entryFileNames: '[name].cjs',
+    chunkFileNames: '[name].cjs',
+    comments: false,
+    codeSplitting: { groups: eagerChunks },
+  },
 });
 
 /**
@@ -84,7 +102,10 @@ const withoutBrands = {
 const withoutZod = {
   name: 'without-zod',
   resolveId(id, importer) {
-    if (id === 'zod') throw new Error(`The client's declarations reach ${importer}, which imports zod. Mark the member that leads there @internal.`);
+    if (id === 'zod')
+      throw new Error(
+        `The client's declarations reach ${importer}, which imports zod. Mark the member that leads there @internal.`,
+      );
     return null;
   },
 };
@@ -104,7 +125,10 @@ const CLIENT_IMPORT = /[./\w]*\/client-library\.[jt]s/;
 const types = {
   client: await bundleDeclarations(`${DIST}cli/client-library.d.ts`),
   // They import the types of the client, whose classes must be declared once.
-  testing: (await bundleDeclarations(`${DIST}cli/testing/testing-library.d.ts`, [CLIENT_IMPORT])).replace(CLIENT_IMPORT, './client.cjs'),
+  testing: (await bundleDeclarations(`${DIST}cli/testing/testing-library.d.ts`, [CLIENT_IMPORT])).replace(
+    CLIENT_IMPORT,
+    './client.cjs',
+  ),
 };
 
 for (const [name, text] of Object.entries(types)) {

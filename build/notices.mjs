@@ -40,7 +40,8 @@ export function noticesText() {
 function noticeOf(folder) {
   const { name, version, license, author } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
-  if (files.length === 0 && license === undefined) throw new Error(`${name} has neither a license file nor the name of a license`);
+  if (files.length === 0 && license === undefined)
+    throw new Error(`${name} has neither a license file nor the name of a license`);
   const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
   const person = typeof author === 'string' ? author : author?.name;
   if (texts.length === 0 && person !== undefined) texts.push(`Copyright (c) ${person}`);

@@ -14,7 +14,8 @@ const { scripts, devDependencies, allowScripts, ...manifest } = JSON.parse(readF
 
 const staging = mkdtempSync(join(tmpdir(), 'raftkv-pack-'));
 try {
-  for (const path of [...manifest.files, 'LICENSE', 'README.md']) cpSync(join(ROOT, path), join(staging, path), { recursive: true });
+  for (const path of [...manifest.files, 'LICENSE', 'README.md'])
+    cpSync(join(ROOT, path), join(staging, path), { recursive: true });
   writeFileSync(join(staging, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   execFileSync('npm', ['pack', '--loglevel=warn', '--pack-destination', destination], { cwd: staging, stdio: 'inherit' });
 } finally {

@@ -35,8 +35,18 @@ async function writeScripts(folder, main) {
     // The documented switches of ws for its optional native addons.
     transform: { define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' } },
     checks: { ineffectiveDynamicImport: false },
-    plugins: [{ name: 'one-shot', resolveId: (id) => (id in MODULES ? id : null), load: (id) => MODULES[id] ?? null }, notingPackages],
-    output: { format: 'cjs', strict: true, codeSplitting: { groups: [{ name: 'common', tags: ['$initial'] }] }, entryFileNames: '[name].js', chunkFileNames: '[name].js', comments: false },
+    plugins: [
+      { name: 'one-shot', resolveId: (id) => (id in MODULES ? id : null), load: (id) => MODULES[id] ?? null },
+      notingPackages,
+    ],
+    output: {
+      format: 'cjs',
+      strict: true,
+      codeSplitting: { groups: [{ name: 'common', tags: ['$initial'] }] },
+      entryFileNames: '[name].js',
+      chunkFileNames: '[name].js',
+      comments: false,
+    },
     write: false,
   });
   mkdirSync(DIST + folder);
