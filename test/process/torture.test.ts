@@ -4,9 +4,12 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { poll } from '../../src/base/wait.ts';
 import { checkLinearizability } from '../../src/check/linearizability-checker.ts';
 import { dispatch } from '../../src/client/call.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
+import { MAX_LEASE_EXPIRY_MS } from '../../src/lab/torture/lease-holder.ts';
 import { startTortureCluster } from '../../src/lab/torture/own-cluster.ts';
 import { createTortureReport } from '../../src/lab/torture/report.ts';
 import { TortureResultWriter } from '../../src/lab/torture/result-writer.ts';
@@ -119,6 +122,62 @@ describe('torture', () => {
     }
   });
 
+  it.runIf(RUNS_FULL_SEARCHES)('does not report leases that a series of new leaders has extended', async () => {
+    const { driver, clients, end } = await startTortureCluster(folder, 3, 4);
+    const transfer = async () => {
+      const { leader } = driver.status();
+      await driver.act({ type: 'transfer', to: asNodeId(leader === 'n1' ? 'n2' : 'n1') }).catch(() => null);
+      return false;
+    };
+    let transfers = null;
+    try {
+      const result = await new TortureRun({
+        driver,
+        clients,
+        connect: null,
+        options: { seed: 1, seconds: 1, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
+        onOperation: () => {},
+        onProgress: ({ phase }) => {
+          if (phase === 'last look') transfers ??= poll(transfer, { timeoutMs: MAX_LEASE_EXPIRY_MS, intervalMs: 300 });
+        },
+        signal: new AbortController().signal,
+      }).run();
+      expect(transfers).not.toBeNull();
+      expect(result).toMatchObject({ broken: [], failed: [] });
+    } finally {
+      await transfers;
+      await end(false);
+    }
+  });
+
+  it.runIf(RUNS_FULL_SEARCHES).each([
+    [
+      'reports a lease that does not expire',
+      false,
+      expect.arrayContaining([expect.stringContaining('lease should have expired')]),
+    ],
+    ['does not judge leases if it is interrupted before they can expire', true, []],
+  ])('%s', async (_, isInterrupted, broken) => {
+    const { driver, clients, end } = await startTortureCluster(folder, 3, 4);
+    const interrupt = new AbortController();
+    try {
+      const result = await new TortureRun({
+        driver,
+        clients: clients.map(withLongLeases),
+        connect: null,
+        options: { seed: 1, seconds: 1, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
+        onOperation: () => {},
+        onProgress: ({ phase }) => {
+          if (phase === 'last look' && isInterrupted) interrupt.abort();
+        },
+        signal: interrupt.signal,
+      }).run();
+      expect(result).toMatchObject({ broken, interrupted: isInterrupted });
+    } finally {
+      await end(false);
+    }
+  });
+
   it.runIf(RUNS_FULL_SEARCHES)('stops at a violated invariant, with the message of the checker', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     try {
@@ -148,6 +207,12 @@ describe('torture', () => {
     }
   });
 });
+
+function withLongLeases(kv: KvClient): KvClient {
+  return kv.wrap((call) =>
+    dispatch({ 'lease.grant': (params, options) => call('lease.grant', { ...params, ttlMs: 600_000 }, options) }, call),
+  );
+}
 
 /** Every tenth put is acknowledged, but something else is written. */
 function forgetful(kv: KvClient): KvClient {

@@ -39,6 +39,10 @@ export function describeUnexpectedValues(
   });
 }
 
+export function describeOverdueLeases(leasedKeys: readonly string[], found: ReadonlyMap<string, string>): readonly string[] {
+  return leasedKeys.filter((key) => found.has(key)).map((key) => `${key} still exists, although its lease should have expired`);
+}
+
 function formatValue(value: string | null): string {
   return value === null ? 'absent' : JSON.stringify(value.length > 24 ? `${value.slice(0, 24)}…` : value);
 }

@@ -19,7 +19,7 @@ const ROUND_MS = 150;
 const CALL_MS = 400;
 /** The highest rate that a clock fault sets. Leases may expire earlier by this factor. */
 const FASTEST_CLOCK = 2;
-/** Counted from the last keep-alive: the time to live, an election, and the time to live again. */
+/** Counted from the last keep-alive or change of leader. A leader that stalls may count the time to live twice. */
 export const MAX_LEASE_EXPIRY_MS = 2 * TTL_MS + 2 * LIMITS.electionMs;
 
 export class LeaseHolder {

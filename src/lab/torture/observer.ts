@@ -12,6 +12,8 @@ export class TortureObserver {
   readonly unexpectedExits: string[] = [];
   longestStallMs = 0;
   leaderChanges = 0;
+  /** When the latest leader was first seen, by `performance.now()`. */
+  leaderSince = 0;
   readonly snapshots = { taken: 0, installed: 0 };
   readonly #driver: ClusterDriver;
   readonly #mayExit = new Set<NodeId>();
@@ -69,6 +71,7 @@ export class TortureObserver {
     const { leader, term, nodes } = this.#driver.status();
     if (leader !== null && (leader !== this.#leader || term !== this.#term)) {
       if (this.#leader !== null) this.leaderChanges += 1;
+      this.leaderSince = performance.now();
       this.#leader = leader;
       this.#term = term;
     }

@@ -20,7 +20,7 @@ import {
 } from './convergence.ts';
 import { DiagnosisCheck } from './diagnosis-check.ts';
 import { resolvePlannedFault } from './fault-actions.ts';
-import { type AllowedValues, allowedFinalValues, describeUnexpectedValues } from './final-values.ts';
+import { type AllowedValues, allowedFinalValues, describeOverdueLeases, describeUnexpectedValues } from './final-values.ts';
 import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
 import { TortureLoad, tortureEpochKeys } from './load.ts';
 import { LongLivedClients } from './long-lived-clients.ts';
@@ -68,8 +68,9 @@ export class TortureRun {
   readonly #longLived: LongLivedClients | null;
   readonly #firstMembers: readonly NodeId[];
   readonly #startedAt = performance.now();
-  /** Time (`performance.now()`) by which all leases of the torture test's completed epochs have expired. */
-  #leasesEndBy = 0;
+  readonly #leasedKeys: string[] = [];
+  /** No lease was renewed after this time. */
+  #loadStoppedAt = 0;
   readonly #epochs: TortureEpochReport[] = [];
   readonly #violations: string[] = [];
   readonly #failed: string[] = [];
@@ -182,9 +183,9 @@ export class TortureRun {
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
       await Promise.all([load.stop(), stopWork?.()]);
-      if (this.#hasStoreTimeouts) this.#leasesEndBy = performance.now() + MAX_LEASE_EXPIRY_MS;
+      this.#loadStoppedAt = performance.now();
       await this.#settle(planned.number);
-      this.#settled.push(...load.leasedKeys.map((key) => ({ key, allowed: [null] })));
+      this.#leasedKeys.push(...load.leasedKeys);
       await this.#checkLongLived(`epoch ${planned.number}`);
       await this.#compareStates(`epoch ${planned.number}`);
       const operations = this.#operations;
@@ -371,11 +372,28 @@ export class TortureRun {
   async #checkAll(): Promise<void> {
     const { driver } = this.#parts;
     this.#enter('last look');
-    await pause(this.#leasesEndBy - performance.now(), this.#parts.signal);
+    const expiredKeys = await this.#waitForLeaseExpiry();
     const found = await readKeysWithPrefixFromNode(driver, null, PREFIX).catch((error: Error) => error);
     if (found instanceof Error) this.#failed.push(`the final read failed: ${found.message}`);
-    else this.#violations.push(...describeUnexpectedValues(this.#settled, found));
+    else this.#violations.push(...describeUnexpectedValues(this.#settled, found), ...describeOverdueLeases(expiredKeys, found));
     await this.#compareStates('the final check');
+  }
+
+  /**
+   * Returns the leased keys that must be gone. Each new leader gives a lease its full time to live again, and the replacement of
+   * the members can change the leader several times in that time. So the wait starts again with each leader.
+   */
+  async #waitForLeaseExpiry(): Promise<readonly string[]> {
+    const { driver, signal } = this.#parts;
+    if (this.#leasedKeys.length === 0) return [];
+    const hasServedLongEnough = async (): Promise<boolean> => {
+      await driver.refresh(REFRESH_MS);
+      const since = Math.max(this.#loadStoppedAt, this.#observer.leaderSince);
+      return driver.status().leader !== null && performance.now() - since >= MAX_LEASE_EXPIRY_MS;
+    };
+    if (await poll(hasServedLongEnough, { timeoutMs: CONVERGENCE_MS, signal })) return this.#leasedKeys;
+    if (!this.#aborted) this.#failed.push('the final check: no leader served long enough for the leases to expire');
+    return [];
   }
 
   /** Without load, all nodes reach the same index, where their states must be equal (Raft, State Machine Safety). */
