@@ -12,7 +12,7 @@ import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { LessonController } from '../terminal/options.ts';
-import { assertPlayable, environmentOf } from './own-cluster.ts';
+import { assertPlayable, assertSuitable, environmentOf } from './own-cluster.ts';
 import type { ConsoleScenarioPlayer } from './scenario-player.ts';
 
 type ShowPage = (shown: LessonPage | null) => void;
@@ -67,7 +67,7 @@ export class ConsoleLessonController implements LessonController {
   readonly preview: LessonController['preview'] = async (kind, name) => {
     if (kind === 'scenario') return this.#player().preview(name);
     const lesson = (await import('../../lab/lesson/lessons.ts')).findLesson(name);
-    if (this.#driver.logRows === undefined) assertPlayable(this.#driver, 'lesson', onOwnCluster(lesson.name));
+    assertSuitable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     // A running lesson may have added a node, which leaves with it.
     if (this.#class === null) this.#assertSize(lesson);
     return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;

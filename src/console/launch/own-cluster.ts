@@ -2,14 +2,19 @@
 
 import { UsageError } from '../../base/usage-error.ts';
 import type { ScenarioEnvironment } from '../../lab/scenario/environment.ts';
+import { explainUnsuitableCluster } from '../../lab/scenario/suitable-cluster.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 
-/** Throws a UsageError unless the cluster is on this machine, shows its log and is healthy. `next` says how to get one. */
+/** `next` says how to get a suitable cluster. */
+export function assertSuitable(driver: ClusterDriver, what: 'lesson' | 'scenario', next: string): void {
+  const reason = explainUnsuitableCluster(driver, what);
+  if (reason !== null) throw new UsageError(reason, { next });
+}
+
+/** Throws a UsageError unless the cluster is suitable and healthy. */
 export function assertPlayable(driver: ClusterDriver, what: 'lesson' | 'scenario', next: string): void {
-  const { dir, nodes, faults } = driver.status();
-  if (dir === null) throw new UsageError(`a ${what} injects faults, so it needs a cluster on this machine`, { next });
-  if (driver.logRows === undefined)
-    throw new UsageError(`a ${what} reads the Raft log, which this cluster does not show`, { next });
+  assertSuitable(driver, what, next);
+  const { nodes, faults } = driver.status();
   if (faults.length > 0) throw new UsageError('a fault is active', { next: 'run heal first' });
   if (nodes.some(({ state }) => state !== 'up')) throw new UsageError('some nodes are not running', { next: 'run restart all' });
 }

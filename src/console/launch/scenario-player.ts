@@ -7,7 +7,7 @@ import type { ScenarioScript } from '../../lab/scenario/script.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import { Narrator } from './narrator.ts';
-import { assertPlayable, environmentOf } from './own-cluster.ts';
+import { assertPlayable, assertSuitable, environmentOf } from './own-cluster.ts';
 
 /** How long the console shows the result. */
 const RESULT_MS = 15_000;
@@ -50,7 +50,8 @@ export class ConsoleScenarioPlayer {
     const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../../lab/commands/scenario-files.ts');
     const { script } = readScenarioScript(resolveScenarioPath(name), null);
     const status = this.#driver.status();
-    if (this.#driver.logRows === undefined || script.shape.nodes !== listVoters(status).length) this.#check(name, script);
+    assertSuitable(this.#driver, 'scenario', onOwnCluster(name));
+    if (script.shape.nodes !== listVoters(status).length) this.#check(name, script);
     return `in ${status.name} it ${new Cast(status).toNodes(describeChanges(script))} (raftkv-tui scenario ${name} --live uses a cluster of its own)`;
   }
 
@@ -72,8 +73,7 @@ export class ConsoleScenarioPlayer {
   }
 
   #check(name: string, { shape }: ScenarioScript): void {
-    const next = `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
-
+    const next = onOwnCluster(name);
     assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
     if (shape.snapshotEntries !== null)
       throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
@@ -105,3 +105,5 @@ export class ConsoleScenarioPlayer {
     this.#running = { leaving, over };
   }
 }
+
+const onOwnCluster = (name: string): string => `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;

@@ -3,6 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { assert } from '../../base/assert.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
@@ -10,6 +11,7 @@ import { openLocalCluster } from '../../ops/cluster/open-driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import type { ScenarioClusterSpec } from './environment.ts';
 import { LiveEnvironment } from './live-environment.ts';
+import { explainUnsuitableCluster } from './suitable-cluster.ts';
 
 const NAME = 'scenario';
 const REFRESH_MS = 1_000;
@@ -44,10 +46,10 @@ export async function adoptClusterForScenario(
   signal: AbortSignal,
 ): Promise<LiveEnvironment> {
   try {
+    const reason = explainUnsuitableCluster(driver, 'lesson or scenario');
+    if (reason !== null) throw new Error(`${reason}: leave out --cluster`);
     const { dir, name } = driver.status();
-    if (dir === null) throw new Error('a scenario injects faults, so it needs a cluster on this machine');
-    if (driver.logRows === undefined)
-      throw new Error(`scenarios and lessons read the Raft log, which ${name} does not show: leave out --cluster`);
+    assert(dir !== null, 'a suitable cluster is on this machine');
     await driver.refresh(REFRESH_MS);
     const voters = listVoters(driver.status()).length;
     if (nodes !== null && voters !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
