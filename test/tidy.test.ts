@@ -236,9 +236,9 @@ describe('the source', () => {
   it('asks whether a cluster is etcd only where an engine is chosen', () => {
     const choosers = [
       /^ops\/etcd\//,
-      /^ops\/cluster\/(?:launch\/|files\/|faults\/local-faults|etcd-access)/,
+      /^ops\/cluster\/(?:launch\/launch|faults\/local-faults|etcd-access)/,
       /^ops\/terminal\/open-local/,
-      /^lab\/torture\/(?:own-cluster|report)/,
+      /^lab\/torture\/(?:own-cluster|engine)/,
       /^console\/launch\/(?:start|torture)\.ts/,
       /^cli\/(?:dispatch|testing\/testing-library)/,
     ];

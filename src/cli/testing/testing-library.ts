@@ -12,7 +12,7 @@ import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../ops/cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../../ops/cluster/files/home.ts';
 import { reservePorts } from '../../ops/cluster/files/ports.ts';
-import type { LocalClusterEngine } from '../../ops/cluster/launch/launch.ts';
+import type { LocalClusterEngine } from '../../ops/cluster/launch/engine.ts';
 import { startCluster as launch, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { runShellLine } from '../../ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';

@@ -1,5 +1,6 @@
 /** Builds the report of a torture run: requirements, measurements and verdict. */
 import type { InvariantCheckResult } from '../../ops/cluster/driver.ts';
+import { tortureEngineOf } from './engine.ts';
 import { DEPOSING_FAULTS, type TortureFaultKind } from './kinds.ts';
 import type { LongLivedCounts } from './long-lived-clients.ts';
 import type { TortureEpochReport, TortureVerdict } from './progress.ts';
@@ -102,7 +103,9 @@ function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]):
   return [
     acked < min ? `only ${acked} operations were acknowledged, fewer than ${min}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
-    options.engine !== 'etcd' && result.promises.every(({ checked }) => checked === 0) ? 'no node reported its status' : '',
+    tortureEngineOf(options).reportsInvariants && result.promises.every(({ checked }) => checked === 0)
+      ? 'no node reported its status'
+      : '',
     DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
     kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
   ].filter((text) => text !== '');
@@ -131,9 +134,6 @@ function sum(counts: readonly number[]): number {
   return counts.reduce((total, count) => total + count, 0);
 }
 
-/** Rows that a run on etcd does not measure. */
-const STORE_ROWS = ['longest stall', 'snapshots', 'live invariants', 'watches and locks'];
-
 export function tortureReportRows(report: TortureReport): readonly (readonly [string, string])[] {
   const { slowestRecovery, slowestConvergence, longLived } = report;
   const kinds = Object.entries(report.faults);
@@ -141,12 +141,9 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
   const counts = Object.values(report.promises);
   const took = (found: TortureReport['slowestRecovery']): string =>
     found === null ? 'none' : `${found.ms} ms, epoch ${found.epoch}`;
-  const isEtcd = report.engine === 'etcd';
+  const { nodesNoun, unmeasuredRows } = tortureEngineOf(report);
   const rows: readonly (readonly [string, string])[] = [
-    [
-      'seed',
-      `${report.seed}, ${report.nodes} ${isEtcd ? 'members of etcd' : 'nodes'}, ${report.seconds} s, ${report.epochs.length} epochs`,
-    ],
+    ['seed', `${report.seed}, ${report.nodes} ${nodesNoun}, ${report.seconds} s, ${report.epochs.length} epochs`],
     [
       'operations',
       `${report.acked} acknowledged (${report.ackedPerSecond}/s), ${report.unknown} unknown, ${report.refused} refused`,
@@ -173,5 +170,5 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     ['state', report.equalState ? 'equal on all nodes' : 'not compared, or not equal'],
     ['verdict', TORTURE_VERDICT_TEXTS[report.verdict]],
   ];
-  return rows.filter(([name]) => !isEtcd || !STORE_ROWS.includes(name));
+  return rows.filter(([name]) => !unmeasuredRows.includes(name));
 }

@@ -19,6 +19,7 @@ import {
   readKeysWithPrefixFromNode,
 } from './convergence.ts';
 import { DiagnosisCheck } from './diagnosis-check.ts';
+import { tortureEngineOf } from './engine.ts';
 import { resolvePlannedFault } from './fault-actions.ts';
 import { type AllowedValues, allowedFinalValues, describeOverdueLeases, describeUnexpectedValues } from './final-values.ts';
 import { MAX_LEASE_EXPIRY_MS } from './lease-holder.ts';
@@ -53,8 +54,6 @@ const REFRESH_MS = 1_000;
 const POLL_MS = 50;
 /** The typical duration. No epoch starts if it would end after the planned end of the run. */
 const EPOCH_MS = 5_000;
-/** etcd takes up to this long to notice a lost leader, so its faults are held longer by as much. */
-const ETCD_ELECTION_MS = 2_000;
 const FINAL_READ_MS = 10_000;
 const PREFIX = 'torture/';
 
@@ -104,7 +103,7 @@ export class TortureRun {
     try {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
-        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + (this.#hasStoreTimeouts ? 0 : ETCD_ELECTION_MS) });
+        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + tortureEngineOf(options).extraHoldMs });
         const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
         // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
         // nothing new.
@@ -130,9 +129,8 @@ export class TortureRun {
     return this.#parts.driver.status().nodes.map(({ id }) => id);
   }
 
-  /** The checks of leases and of the diagnosis assume this store's timeouts, so they are left out on another engine. */
   get #hasStoreTimeouts(): boolean {
-    return this.#parts.options.engine === undefined;
+    return tortureEngineOf(this.#parts.options).hasStoreTimeouts;
   }
 
   get #isOver(): boolean {

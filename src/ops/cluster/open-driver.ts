@@ -23,6 +23,7 @@ import {
   spawnFaultCleanupGuard,
 } from './faults/guard-process.ts';
 import { localFaults } from './faults/local-faults.ts';
+import { storeNodeAccess } from './faults/node-access.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { rememberLife } from './files/life-file.ts';
 import type { ClusterAccess } from './files/node-folder.ts';
@@ -56,7 +57,7 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const dial = asOperator(asClient.dial, asAdmin.token);
   const client = new ClusterClient({ ...asClient, dial: withAdminFallback(dial, asAdmin.token) });
   const admin = new ClusterClient({ ...asAdmin, dial });
-  const local = { dir, file, admin, faults: localFaults(dir, file, owner, admin), owner, guard };
+  const local = { dir, file, admin, faults: localFaults(dir, file, owner, storeNodeAccess(dir, admin)), owner, guard };
   const driver = new NativeDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
   await driver.poll();

@@ -18,11 +18,14 @@ import {
 } from '../cluster/faults/guard-process.ts';
 import { readLedger, toActiveFault } from '../cluster/faults/ledger.ts';
 import { localFaults } from '../cluster/faults/local-faults.ts';
+import { proxiedMemberAccess } from '../cluster/faults/node-access.ts';
+import { writeEtcdConfigs } from '../cluster/files/etcd-config.ts';
 import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
-import type { LocalClusterEngine } from '../cluster/launch/launch.ts';
+import type { LocalClusterEngine } from '../cluster/launch/engine.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
 import { assertMajorityAvailable, findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
+import { choosePorts } from '../cluster/launch/usable-ports.ts';
 import { findNodeProcess } from '../cluster/processes/processes.ts';
 import { connectMembers, reviveProxy } from '../cluster/proxy/proxy-control.ts';
 import { needsProxy, readEtcdMembers } from '../cluster/proxy/proxy-settings.ts';
@@ -47,6 +50,16 @@ export function assertEtcdInstalled(): void {
 
 export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   name: 'etcd',
+  fixedPortsReason: 'each member of etcd stores them in its data',
+  createMembers: async (count, { basePort, peerBasePort }) => {
+    // Each member needs a port for clients and one for its peers.
+    const ports = await choosePorts(2 * count, basePort);
+    const peerPorts = peerBasePort === undefined ? ports.slice(count) : await choosePorts(count, peerBasePort);
+    return ports
+      .slice(0, count)
+      .map((port, index) => ({ id: `n${index + 1}`, url: `http://127.0.0.1:${port}`, port, peerPort: peerPorts[index] }));
+  },
+  writeConfigs: writeEtcdConfigs,
   waitForLeader: async (dir, file, { launched, problems: unlaunched, signal }) => {
     const problems = [...unlaunched, ...(await connectMembers(dir))];
     assertMajorityAvailable(file.name, file.nodes.length, problems);
@@ -142,7 +155,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   constructor(options: LocalMembersOptions) {
     const { dir, file, owner } = options;
     this.#options = options;
-    this.#faults = localFaults(dir, file, owner, null);
+    this.#faults = localFaults(dir, file, owner, proxiedMemberAccess(dir, file));
     this.#ownsNodes = options.ownsNodes;
   }
 

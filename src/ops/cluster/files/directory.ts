@@ -7,10 +7,8 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
-import { formatEtcdConfig } from './etcd-config.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
-import { findFreePorts } from './ports.ts';
 import {
   assertPrivateDir,
   createPrivateDir,
@@ -159,14 +157,6 @@ export async function readAccessToken(dir: string, role: AccessTokenRole): Promi
 
 /** Writes the configuration file of each node in `ids`. Done before every start, since ports may have changed. */
 export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
-  if (file.engine === 'etcd') {
-    // Only a member's proxy dials the port on which the member listens for peers, so any free one will do.
-    const ports = await findFreePorts(ids.length);
-    const write = (id: string, at: number): Promise<void> =>
-      replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id, ports[at] ?? 0), { durable: false });
-    await Promise.all(ids.map(write));
-    return;
-  }
   const members = file.nodes.map(({ id, url }) => ({ id, url }));
   const { basePort: _, operationLog, etcdApi: _etcdApi, ...timing } = file.options;
   const selected = file.nodes.filter(({ id }) => ids.includes(id));

@@ -1,7 +1,10 @@
 /** Creates the configuration file of a local etcd member. etcd reads YAML, which includes JSON. */
 
 import { defined } from '../../../base/defined.ts';
+import { clusterFilePaths } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
+import { findFreePorts } from './ports.ts';
+import { replacePrivateFile } from './private-files.ts';
 
 const HOST = 'http://127.0.0.1';
 
@@ -23,8 +26,16 @@ export function parseEtcdPeerPorts(text: string | null): EtcdPeerPorts | null {
   }
 }
 
+export async function writeEtcdConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
+  // Only a member's proxy dials the port on which the member listens for peers, so any free one will do.
+  const ports = await findFreePorts(ids.length);
+  const write = (id: string, at: number): Promise<void> =>
+    replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id, ports[at] ?? 0), { durable: false });
+  await Promise.all(ids.map(write));
+}
+
 /** Paths in it are relative to the node's folder, which is etcd's working directory. */
-export function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string, listenPort: number): string {
+function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string, listenPort: number): string {
   const own = nodes.find((node) => node.id === id);
   const peerUrl = (port: number | undefined): string => `${HOST}:${port}`;
   const config = {

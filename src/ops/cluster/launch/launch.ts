@@ -7,25 +7,21 @@ import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
-import { clusterFilePaths, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
+import { clusterFilePaths, writeClusterConfig } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { type SpawnNodeOptions, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
+import { type LocalClusterEngine, type PortOptions, STORE_ENGINE } from './engine.ts';
 import { assertNoRunningClusterCopy } from './other-copy.ts';
 import { assertMajorityAvailable, type UnavailableNode } from './unavailable-nodes.ts';
 import { replaceOccupiedNodePorts } from './usable-ports.ts';
-import type { ClusterLeaderInfo, LeaderWaitOptions } from './wait-for-leader.ts';
 
-export interface StartClusterOptions extends ClusterSelector {
+export interface StartClusterOptions extends ClusterSelector, PortOptions {
   /** Number of nodes of a new cluster, 1 to 9; default 5. An existing cluster keeps its number. */
   readonly count?: number;
-  /** The first of consecutive ports. Default: free ports, which are stored in the cluster's configuration. */
-  readonly basePort?: number;
-  /** For a new cluster of etcd: the first of consecutive peer ports. Default: the ports after the client ports. */
-  readonly peerBasePort?: number;
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
   /** Leaders of a new cluster may serve reads under their leader lease, without asking the other nodes. Default false. */
@@ -48,12 +44,6 @@ export interface StartClusterOptions extends ClusterSelector {
   readonly beforeChange?: () => void;
   /** Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned promise rejects. */
   readonly signal?: AbortSignal;
-}
-
-export interface LocalClusterEngine {
-  readonly name: 'etcd';
-  /** Waits for a leader after the nodes were launched. Resolves when the cluster has one that serves requests. */
-  readonly waitForLeader: (dir: string, config: ClusterConfig, options: LeaderWaitOptions) => Promise<ClusterLeaderInfo>;
 }
 
 /** What a console needs to take over a cluster that was started for it: `openLocalCluster` receives these values. */
@@ -107,6 +97,7 @@ async function launchMissing(
   created: ClusterConfig | null,
   onProgress: (progress: ClusterStartProgress) => void,
 ): Promise<ClusterLaunchResult> {
+  const { engine = STORE_ENGINE } = options;
   const { file: found } = await findCluster(options, created);
   if (created === null) assertSameSizeAndEngine(dir, found, options);
   onProgress({ type: created === null ? 'resumed' : 'created', dir, nodes: found.nodes.length });
@@ -121,7 +112,7 @@ async function launchMissing(
   const { file: withPorts, blocked } =
     created !== null
       ? { file: found, blocked: [] }
-      : await replaceOccupiedNodePorts(dir, wanted, missing, options.basePort ?? null, options.beforeChange);
+      : await replaceOccupiedNodePorts(dir, wanted, missing, { ...options, fixedPortsReason: engine.fixedPortsReason });
   const file = await completeEtcdApi(dir, withPorts, wasDown);
   if (file !== withPorts) await writeClusterConfig(dir, file);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
@@ -129,7 +120,7 @@ async function launchMissing(
   // starting.
   if (wasDown) await clearLedger(dir);
   else await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']));
-  const failed = await launchNodes(dir, file, free, { isNewCluster: created !== null && wasDown }, onProgress);
+  const failed = await launchNodes(dir, file, free, { engine, isNewCluster: created !== null && wasDown }, onProgress);
   const problems = [...blocked, ...failed];
   const launched = free.filter((id) => failed.every(({ node }) => node !== id));
   try {
@@ -146,14 +137,14 @@ async function launchNodes(
   dir: string,
   config: ClusterConfig,
   ids: readonly string[],
-  options: SpawnNodeOptions,
+  { engine, ...options }: SpawnNodeOptions & { readonly engine: LocalClusterEngine },
   onProgress: (progress: ClusterStartProgress) => void,
 ): Promise<readonly UnavailableNode[]> {
   const problems = await Promise.all(
     ids.map(async (id) => {
       try {
         await refuseUnmounted(clusterFilePaths.node(dir, id));
-        await writeNodeConfigs(dir, config, [id]);
+        await engine.writeConfigs(dir, config, [id]);
         const { pid } = await spawnNodeProcess(dir, id, options);
         onProgress({ type: 'spawned', node: id, pid });
         return null;

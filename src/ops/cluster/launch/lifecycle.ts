@@ -25,9 +25,9 @@ import {
   resolveClustersHome,
 } from '../files/find-cluster.ts';
 import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
-import { findFreePorts } from '../files/ports.ts';
 import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
+import { STORE_ENGINE } from './engine.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import {
   type ClusterLaunchResult,
@@ -38,13 +38,7 @@ import {
   stopNodes,
 } from './launch.ts';
 import type { UnavailableNode } from './unavailable-nodes.ts';
-import {
-  assertNoOccupiedPorts,
-  consecutivePorts,
-  createEtcdMemberConfig,
-  createMemberConfig,
-  findNodesWithOccupiedPorts,
-} from './usable-ports.ts';
+import { assertNoOccupiedPorts, findNodesWithOccupiedPorts } from './usable-ports.ts';
 import type { ClusterLeaderInfo } from './wait-for-leader.ts';
 
 export type { ClusterStartProgress, StartClusterOptions } from './launch.ts';
@@ -81,22 +75,15 @@ export async function createClusterFolder(
   options: StartClusterOptions,
 ): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
   const count = checkCount(options.count ?? DEFAULT_COUNT);
-  const isEtcd = options.engine?.name === 'etcd';
-  const portCount = isEtcd ? 2 * count : count;
-  const ports = options.basePort === undefined ? await findFreePorts(portCount) : consecutivePorts(options.basePort, portCount);
-  const peerPorts = options.peerBasePort === undefined ? ports.slice(count) : consecutivePorts(options.peerBasePort, count);
-  const nodes = ports
-    .slice(0, count)
-    .map((port, index) =>
-      isEtcd ? createEtcdMemberConfig(`n${index + 1}`, port, peerPorts[index] ?? 0) : createMemberConfig(`n${index + 1}`, port),
-    );
+  const { engine = STORE_ENGINE } = options;
+  const nodes = await engine.createMembers(count, options);
   if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
   const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
   const file: ClusterConfig = {
     name: options.name ?? DEFAULT_CLUSTER_NAME,
     clusterId: randomBytes(16).toString('hex'),
     createdAt: Date.now(),
-    ...(isEtcd ? { engine: 'etcd' as const } : {}),
+    ...defined({ engine: engine.name }),
     nodes,
     options: {
       basePort: options.basePort ?? null,
@@ -144,16 +131,14 @@ export async function startCluster(
   }
 }
 
-async function waitUntilServing(
+function waitUntilServing(
   dir: string,
   { file, launched, problems, wasDown }: ClusterLaunchResult,
   isNewCluster: boolean,
-  { engine, signal }: Pick<StartClusterOptions, 'engine' | 'signal'>,
+  { engine = STORE_ENGINE, signal }: Pick<StartClusterOptions, 'engine' | 'signal'>,
   onProgress: (progress: ClusterStartProgress) => void,
 ): Promise<ClusterLeaderInfo> {
-  // The module that waits for a leader is loaded while the nodes start, since loading takes about as long as their start.
-  const { waitForLeader } = engine ?? (await import('./wait-for-leader.ts'));
-  return waitForLeader(dir, file, {
+  return engine.waitForLeader(dir, file, {
     launched,
     problems,
     // Asks a node to start an election at once when an existing cluster starts again. The first node of a new cluster does so by

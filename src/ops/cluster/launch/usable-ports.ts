@@ -13,17 +13,22 @@ export interface NodePortReplacementResult {
   readonly blocked: readonly UnavailableNode[];
 }
 
+interface PortChangeOptions {
+  readonly basePort?: number;
+  readonly fixedPortsReason: string | undefined;
+  readonly beforeChange?: () => void;
+}
+
 /** Keeps ports that the user chose or that running nodes rely on. `missing` are the nodes that are down. */
 export async function replaceOccupiedNodePorts(
   dir: string,
   file: ClusterConfig,
   missing: readonly string[],
-  wanted: number | null,
-  beforeChange?: () => void,
+  { basePort: wanted, fixedPortsReason, beforeChange }: PortChangeOptions,
 ): Promise<NodePortReplacementResult> {
   const allDown = missing.length === file.nodes.length;
   const basePort = wanted ?? file.options.basePort;
-  const moved = wanted !== null && wanted !== file.options.basePort;
+  const moved = wanted !== undefined && wanted !== file.options.basePort;
   if (moved && !allDown)
     throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
   const nodes = moved
@@ -31,10 +36,9 @@ export async function replaceOccupiedNodePorts(
     : file.nodes;
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
-  // Each member of an etcd cluster stores the ports of all members in its data, so this program cannot replace occupied ports.
-  if (moved && file.engine === 'etcd')
-    throw new ClusterError(`The ports of '${file.name}' cannot be changed: it is an etcd cluster.`);
-  const isFixed = basePort !== null || !allDown || file.engine === 'etcd';
+  if (moved && fixedPortsReason !== undefined)
+    throw new ClusterError(`The ports of '${file.name}' cannot be changed: ${fixedPortsReason}.`);
+  const isFixed = basePort !== null || !allDown || fixedPortsReason !== undefined;
   if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, basePort !== null)) };
   if (taken.length === 0 && !moved) return { file, blocked: [] };
   beforeChange?.();
@@ -71,18 +75,17 @@ function portProblem({ id, port }: Member, isChosen: boolean): UnavailableNode {
   };
 }
 
-export function consecutivePorts(basePort: number, count: number): readonly number[] {
+export async function choosePorts(count: number, basePort: number | undefined): Promise<readonly number[]> {
+  return basePort === undefined ? findFreePorts(count) : consecutivePorts(basePort, count);
+}
+
+function consecutivePorts(basePort: number, count: number): readonly number[] {
   if (!Number.isInteger(basePort) || basePort < 1 || basePort + count - 1 > 65_535) {
     throw new ClusterError(
       `There are no ${count} ports from ${basePort} on: choose a --base-port between 1024 and ${65_536 - count}.`,
     );
   }
   return Array.from({ length: count }, (_, index) => basePort + index);
-}
-
-/** Creates the configuration of an etcd member, which needs two ports: one for clients and one for its peers. */
-export function createEtcdMemberConfig(id: string, port: number, peerPort: number): Member {
-  return { id, url: `http://${HOST}:${port}`, port, peerPort };
 }
 
 export function createMemberConfig(id: string, port: number): Member {

@@ -1,0 +1,65 @@
+/** How the fault controller starts the nodes of each engine, and how the rules of faults reach them. */
+import type { NodeId } from '../../../base/brand.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
+import { isSelective } from '../../../store/fault/plan.ts';
+import { writeEtcdConfigs } from '../files/etcd-config.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { spawnNodeProcess } from '../processes/processes.ts';
+import { connectMembers, syncProxy } from '../proxy/proxy-control.ts';
+import type { ClientFaultSupport, FaultHost } from './fault-controller.ts';
+
+export interface NodeAccess extends Pick<FaultHost, 'push' | 'clientFaultSupport'> {
+  /** Resolves with the id of the new process. */
+  readonly start: (node: NodeId) => Promise<number>;
+}
+
+/** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
+const PUSH_MS = 1_500;
+
+/** The nodes of this store apply the rules themselves. */
+export function storeNodeAccess(dir: string, admin: ClusterClient): NodeAccess {
+  return {
+    start: async (node) => (await spawnNodeProcess(dir, node)).pid,
+    push: async (node, { clients, ...others }) => {
+      const support = clients === undefined ? 'none' : await clientFaultSupport(admin, node);
+      const known = clients?.filter((rule) => support === 'selective' || !isSelective(rule));
+      const plan = support === 'none' ? others : { ...others, clients: known };
+      await admin.admin(node, 'fault.set', { plan }, { deadlineMs: PUSH_MS });
+    },
+    clientFaultSupport: (node) => clientFaultSupport(admin, node),
+  };
+}
+
+/** The list of clients and their faults came with the same release. */
+async function clientFaultSupport(admin: ClusterClient, node: NodeId): Promise<ClientFaultSupport> {
+  try {
+    const { selectsWrites } = await admin.call('node.clients', {}, { node, deadlineMs: PUSH_MS });
+    return selectsWrites === true ? 'selective' : 'plain';
+  } catch (error) {
+    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return 'none';
+    throw error;
+  }
+}
+
+/** A proxy in front of the members of etcd applies the rules. */
+export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAccess {
+  // The nodes share one proxy process, which must be started only once.
+  let proxyWork: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(work: (dir: string) => Promise<T>): Promise<T> => {
+    const result = proxyWork.then(() => work(dir));
+    proxyWork = result.catch(() => null);
+    return result;
+  };
+  return {
+    start: async (node) => {
+      await writeEtcdConfigs(dir, file, [node]);
+      const { pid } = await spawnNodeProcess(dir, node);
+      const [problem] = await inTurn(connectMembers);
+      if (problem !== undefined) throw new ClusterError(`${problem.node} ${problem.reason}`);
+      return pid;
+    },
+    push: async () => void (await inTurn(syncProxy)),
+  };
+}
