@@ -253,6 +253,8 @@ describe('the source', () => {
 
   it('names a file with one class after that class', () => {
     const misnamed = files.filter((file) => findMisnamedClass(file).length > 0).map(({ path }) => path);
+    const isNew = ({ path }: SourceFile): boolean => !NOT_NAMED_AFTER_THEIR_CLASS.includes(path);
+    expect(offences((file) => (isNew(file) ? findMisnamedClass(file).map((name) => `name it after ${name}`) : []))).toEqual([]);
     expect(misnamed.toSorted()).toEqual(NOT_NAMED_AFTER_THEIR_CLASS);
     expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class RaftCore {}' })).toEqual([]);
     expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class KvCore {}' })).toEqual(['KvCore']);

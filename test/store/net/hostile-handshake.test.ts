@@ -11,8 +11,13 @@ let node: FakeNode;
 const raw: RawClient[] = [];
 
 beforeEach(async () => {
-  node = await FakeNode.start({ handshakeMs: 500 });
+  node = await FakeNode.start();
 });
+
+async function restartWithShortHandshakes(): Promise<void> {
+  await node.stop();
+  node = await FakeNode.start({ handshakeMs: 500 });
+}
 
 /** Whatever was tried: the node serves an honest client afterwards, and no handler met a bug. */
 afterEach(async () => {
@@ -127,6 +132,7 @@ describe('what is no handshake', () => {
   );
 
   it('is cut off when it comes a byte at a time', async () => {
+    await restartWithShortHandshakes();
     const client = await dialRaw();
     const request = upgradeRequest(node.server.port);
     let sent = 0;
@@ -152,6 +158,7 @@ describe('what is no handshake', () => {
   });
 
   it('may be idle sockets that stay: their time runs out', async () => {
+    await restartWithShortHandshakes();
     const idle = await Promise.all(Array.from({ length: 20 }, dialRaw));
     await Promise.all(idle.map(({ closed }) => closed));
   });
