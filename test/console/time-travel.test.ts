@@ -4,8 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asNodeId, asTerm, asWallClockTime } from '../../src/base/brand.ts';
+import { asNodeId, asRevision, asTerm, asWallClockTime } from '../../src/base/brand.ts';
 import { keyList } from '../../src/console/panes/keys/pages.ts';
+import { clientAt } from '../../src/console/state/key-moment.ts';
 import { logsOf } from '../../src/console/state/logs.ts';
 import { NO_METRICS } from '../../src/console/state/metrics.ts';
 import { NO_PREDICTIONS } from '../../src/console/state/predictions.ts';
@@ -286,4 +287,10 @@ it('reads the commands of a past log from the nodes, but not those of entries th
   const loaded = new Map([[asNodeId('n1'), fakeRows([1, 1, 2, 2])]]);
   const rows = logsOf(finish(state, lastTask(effects, 'logs'), loaded).state).loaded.get(asNodeId('n1'));
   expect(rows?.map(({ index }) => index)).toEqual([1, 2]);
+});
+
+it('does not recommend reading revision 0 of a recorded cluster that had no keys', async () => {
+  const status = withNode(fakeClusterStatus(1), 'n1', {}, { revision: asRevision(0) });
+  const kv = clientAt({ replay: true }, { status, wall: 0 } as never, new FakeDriver(status).kv);
+  await expect(kv.get('k')).rejects.toThrow(/nothing had been written yet\.$/);
 });

@@ -46,6 +46,7 @@ export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvCli
   const time = formatClockTime(moment.wall, false);
   if (known === null) return pastClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
   if (!state.replay) return atRevision(kv, known.revision);
+  if (known.revision === 0) return pastClient(`A recording has no keys and values. At ${time} nothing had been written yet.`);
   return pastClient(
     `A recording has no keys and values. At ${time} the newest revision was ${known.revision}. A running cluster may still have it: raftkv-tui get KEY --rev ${known.revision}`,
   );

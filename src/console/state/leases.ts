@@ -49,9 +49,9 @@ async function readLeases(
   try {
     if (!kv.hasTransactions) return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
     if (!isDetailed) return { overview: { ...(await kv.listLeases({ ...options, limit })), names: null }, problem: null };
-    const list = await fetchClusterLeases(driver, limit, options);
-    const names = list === null ? [] : await readHeldLocksAndElections(kv, list, options);
-    return { overview: { leases: list?.leases ?? [], count: list?.count ?? 0, names }, problem: null };
+    const list = await fetchClusterLeases(kv, limit, options);
+    const names = await readHeldLocksAndElections(kv, list, options);
+    return { overview: { ...list, names }, problem: null };
   } catch (error) {
     return { overview: null, problem: describeReadError(error) };
   }

@@ -42,7 +42,9 @@ export function renderEvent(event: EventRow, { shown, width, wraps, hasDetails }
   // A command shows what the user typed, so it is never shortened or wrapped.
   const showsAll = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
   let lines: readonly string[] = [text];
-  if (!showsAll) lines = wraps ? wrap(text, room, glyphs) : [shorten(text, room)];
+  // Without its reason, a command that failed would differ from one that succeeded only in its colour.
+  const mark = event.kind === 'command' && event.severity === 'error' ? 'error: ' : '';
+  if (!showsAll) lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
   const steps = dim(isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '');
   return lines.map((line, i) => {
     const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];

@@ -27,7 +27,7 @@ const GROUPS = {
 
 const isFault = (type: string): type is keyof typeof PROCESS_AND_LINK_FAULTS => Object.hasOwn(PROCESS_AND_LINK_FAULTS, type);
 
-function groupOf(action: ClusterAction): ActionGroup {
+export function groupOf(action: ClusterAction): ActionGroup {
   if (isClientFaultAction(action)) return 'client-faults';
   if (isNodeFaultAction(action)) return 'node-faults';
   return isFault(action.type) ? PROCESS_AND_LINK_FAULTS[action.type].needs : GROUPS[action.type];

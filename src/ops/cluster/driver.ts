@@ -407,6 +407,8 @@ export interface Dialect {
   readonly hasFreeMemberNames?: boolean;
   /** The values of typed commands stay out of events and recordings. */
   readonly hidesValues?: boolean;
+  /** A member whose data is moved away cannot rejoin, so `refill` has no manual steps to offer either. */
+  readonly cannotRefill?: boolean;
 }
 
 /** For an engine that has its own snapshot file. `backup` cannot read a single node of it. */

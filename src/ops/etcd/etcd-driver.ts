@@ -3,7 +3,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { type ActionHandlers, groupsOf, runHandler } from '../cluster/action-handlers.ts';
+import { type ActionHandlers, groupOf, groupsOf, runHandler } from '../cluster/action-handlers.ts';
 import type {
   ActionGroup,
   ActionOptions,
@@ -19,6 +19,7 @@ import type {
   KeyStorageUsageByPrefix,
   UsageOptions,
 } from '../cluster/driver.ts';
+import { explainMissingCapability } from '../cluster/missing-capability.ts';
 import { LiveChecks } from '../cluster/watch/live-checks.ts';
 import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-observer.ts';
 import { compareMembers } from './compare-members.ts';
@@ -30,7 +31,6 @@ import { ETCD_FAULT_LIMITS } from './unsupported-faults.ts';
 
 const BACKUP_NOTE =
   'Load this file into etcd with import FILE. To keep revisions and users too, use snapshot save FILE and restore it with etcdutl.';
-const FAULT_ADVICE = 'On etcd, only faults of processes and links work, and only on members started by start --engine etcd.';
 const POLL_MS = 500;
 
 export interface LocalEtcdMemberController {
@@ -55,7 +55,13 @@ export class EtcdDriver implements ClusterDriver {
   readonly actionGroups: readonly ActionGroup[];
   readonly faultLimits: FaultLimits | undefined;
   readonly confirmsChanges = true;
-  readonly dialect: Dialect = { hasHexLeaseIds: true, hasByteKeys: true, hasFreeMemberNames: true, hidesValues: true };
+  readonly dialect: Dialect = {
+    hasHexLeaseIds: true,
+    hasByteKeys: true,
+    hasFreeMemberNames: true,
+    hidesValues: true,
+    cannotRefill: true,
+  };
   readonly checks: DriverChecks | undefined;
   readonly snapshots: EngineSnapshots;
   readonly detach: (() => void) | undefined;
@@ -138,7 +144,10 @@ export class EtcdDriver implements ClusterDriver {
     const refusal = this.faultLimits?.explainAction(action) ?? null;
     if (refusal !== null) throw new ClusterError(`${refusal}.`);
     const result = await runHandler(this.#handlers, action, options);
-    if (result === undefined) throw new ClusterError(`${action.type} is not available for this cluster. ${FAULT_ADVICE}`);
+    if (result === undefined) {
+      const command = action.type === 'campaign' ? 'elect' : action.type;
+      throw new ClusterError(explainMissingCapability(command, groupOf(action)));
+    }
     const notes = action.type === 'remove-member' ? ((await this.#options.local?.retire(action.node)) ?? []) : [];
     await this.poll();
     return notes.length === 0 ? result : { ...result, notes };

@@ -4,6 +4,7 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { UsageError } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
+import { explainMissingCapability } from '../cluster/missing-capability.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
@@ -107,13 +108,13 @@ function unavailableError(
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
-  if (spec !== null && wall !== undefined && readOnlyReason !== undefined) return new UsageError(readOnlyReason);
+  if (spec !== null && wall !== undefined && readOnlyReason !== undefined)
+    return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit);
-  if (spec !== null)
-    return new UsageError(`${spec.name} does not work on this cluster: it lacks ${spec.needs}`, { column: start });
+  if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs));
   const line = words
     .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
     .join(' ');

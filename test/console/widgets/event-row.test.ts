@@ -34,3 +34,10 @@ it('keeps the selected event whole on the screen among wrapped ones', () => {
     state = press(state, ['k']).state;
   }
 });
+
+it('shows that a command failed even if the reason does not fit', () => {
+  const text = 'link n1 n2 --drop 30%: (error) this cluster cannot drop single messages';
+  const event = fakeEvent(1, text, { node: null, kind: 'command', severity: 'error' });
+  const rows = renderEvent(event, { shown: [event], width: 44, wraps: false }, UTF8_GLYPHS);
+  expect(rows.map((row) => plainText(row).slice(10))).toEqual(['> error: link n1 n2 --drop 30%']);
+});

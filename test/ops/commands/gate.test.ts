@@ -83,5 +83,7 @@ it('says where each command works that the shell lacks', async () => {
 
 it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', async (line) => {
   const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnlyReason: 'a past moment' });
-  expect((await runShellLine(line, context)).lines).toEqual(['(error) a past moment']);
+  expect((await runShellLine(line, context)).lines).toEqual([
+    `(error) ${line.split(' ')[0]} needs the live cluster. a past moment`,
+  ]);
 });

@@ -86,9 +86,10 @@ it('stops waiting for a compaction at an interrupt', async () => {
   });
 });
 
-it('names the faults that work on etcd', async () => {
+it('says why faults and elect do not work on an attached etcd', async () => {
   const { driver } = await openPair(() => false);
-  await expect(driver.act({ type: 'undo' })).rejects.toThrow(/faults of processes and links/);
+  await expect(driver.act({ type: 'undo' })).rejects.toThrow('it needs nodes that raftkv-tui start has launched');
+  await expect(driver.act({ type: 'campaign', node: asNodeId('n1') })).rejects.toThrow(/^elect does not work .* use transfer/);
 });
 
 it.each([

@@ -171,7 +171,7 @@ describe('runLine', () => {
   it('refuses what the cluster cannot do', async () => {
     const result = await runShellLine('kill n1', contextOf(fakeCluster(clusterStatusOf(3), [])));
     expect(result.exit).toBe(2);
-    expect(result.lines[0]).toContain('process-faults');
+    expect(result.lines[0]).toContain('it needs nodes that raftkv-tui start has launched');
   });
 
   it('settles a random choice before it is confirmed', async () => {

@@ -208,8 +208,9 @@ const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): reado
 function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
-  // A node on this machine moves to a free port. For any other node the user types the address.
-  const addressPrompt = capabilities.has('process-faults') ? '' : '=';
+  // A node on this machine moves to a free port, unless it is behind a proxy. For any other node the user types the address.
+  const canMoveItself = capabilities.has('process-faults') && !capabilities.has('stream-links');
+  const addressPrompt = canMoveItself ? '' : '=';
   const changes = [
     promptChoice('+', 'add node', 'member add'),
     promptChoice('-', 'remove', `member remove ${node}`),

@@ -65,6 +65,7 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
 
 function explain(state: State, line: TraceLine | undefined): string {
   const { debug, keymap } = state;
+  if (traceView.get(state).trace === null) return 'The Events view shows the changes of leader.';
   if (line === undefined) return filterOf(state, 'messages') === '' ? 'No messages yet.' : 'No message matches the filter.';
   if (debug?.summary != null && traceView.get(state).cursor === null && filterOf(state, 'messages') === '') return debug.summary;
   if (debug === null || hasMessageFocus(state)) return explainLine(state, line);

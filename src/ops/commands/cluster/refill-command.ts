@@ -31,9 +31,10 @@ export const REFILL_NODE_COMMAND = defineCommand({
   effect: ({ flags }) => (flags.yes ? 'changes' : 'reads'),
   run: async (context, args) => {
     const { driver } = context;
-    const otherEngine = driver.snapshots?.engineName;
-    if (otherEngine !== undefined)
-      throw new ClusterError(`refill is not available for ${otherEngine}. To replace a member, see raftkv-tui member --help.`);
+    if (driver.dialect?.cannotRefill)
+      throw new ClusterError(
+        'refill does not work on this cluster: a member cannot rejoin without its data. To replace one, see raftkv-tui member --help.',
+      );
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();

@@ -149,9 +149,7 @@ async function showLease(store: KvClient, id: number, context: CommandContext, a
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
   const wanted = args.flags.limit ?? DEFAULT_ROWS;
   const max = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
-  const found = await fetchClusterLeases(context.driver, max, callOptions(context, args));
-  if (found === null) throw new UsageError('this cluster has no leases');
-  const { count, leases } = found;
+  const { count, leases } = await fetchClusterLeases(requireTransactionalStore(context), max, callOptions(context, args));
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
     String(id),
     formatAge(remainingMs),

@@ -236,8 +236,8 @@ export const LOCKS_COMMAND = defineCommand({
     const { signal } = context;
     const name = args.values.get('name');
     if (name !== undefined) return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
-    const leases = await fetchClusterLeases(context.driver, Number.POSITIVE_INFINITY, { signal });
-    const names = leases === null ? [] : await readHeldLocksAndElections(store, leases, { signal });
+    const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
+    const names = await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {
       const [owner, ...waiting] = claims;
       return [owned, formatOwner(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];

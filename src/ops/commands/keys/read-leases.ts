@@ -6,7 +6,6 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import { listClaims } from '../../../client/lock/claim.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
 
 /** Maximum number of leases in a cluster for which their keys are also read, since each lease needs a call. */
 const LEASES_WITH_KEYS = 50;
@@ -27,16 +26,8 @@ export interface LeaseList {
   readonly count: number;
 }
 
-/** Reads the cluster's leases, at most `limit`; null if the cluster does not support leases. */
-export async function fetchClusterLeases(
-  driver: Pick<ClusterDriver, 'kv'>,
-  limit: number,
-  options: CallOptions = {},
-): Promise<LeaseList | null> {
-  return driver.kv.hasTransactions ? readLeases(driver.kv, limit, options) : null;
-}
-
-async function readLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
+/** Reads at most `limit` leases. */
+export async function fetchClusterLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
   const leases: LeaseTimeToLive[] = [];
   let count = 0;
   for (let more = true; more && leases.length < limit; ) {

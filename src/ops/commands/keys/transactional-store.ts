@@ -15,7 +15,7 @@ export const ttlFlag = (summary: string): OptionalFlag<number> => flag.custom({ 
 export function requireTransactionalStore({ driver, wall }: Pick<CommandContext, 'driver' | 'wall'>): KvClient {
   if (driver.kv.hasTransactions) return driver.kv;
   if (wall === undefined) throw new UsageError('this cluster has no transactions and leases');
-  throw new UsageError('transactions, leases and locks are not recorded for past states', { next: 'Esc returns to live' });
+  throw new UsageError('transactions, leases and locks are not recorded for past states', { next: 'use the live cluster' });
 }
 
 /** Returns milliseconds. A bare number counts seconds, as in other tools. Throws UsageError. */

@@ -43,6 +43,10 @@ describe('the keys for members', () => {
     expect(new Set(menu.map(({ key }) => key)).size).toBe(menu.length);
   });
 
+  it('leave the address to be typed for a member behind a proxy', () => {
+    expect(memberLines(menuAfter(['j'], ['process-faults', 'stream-links']))).toContain('> member update n2=');
+  });
+
   it('leave the address to be typed for a node on another machine', () => {
     expect(memberLines(menuAfter(['j'], []))).toContain('> member update n2=');
   });

@@ -25,3 +25,9 @@ it.each([
   expect(text).toContain('n2 leader T2');
   expect(text.includes('reaches')).toBe(rows >= 40);
 });
+
+it('does not promise messages on a cluster that reports none', () => {
+  const text = screenText(send(press(consoleState(), ['m']).state, { type: 'trace', trace: null }).state);
+  expect(text).toContain('no message trace');
+  expect(text).not.toContain('No messages yet');
+});

@@ -1,7 +1,9 @@
-import { describe } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { recordedDriver } from '../../../../src/ops/cluster/recording/past-driver.ts';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { type DriverUnderTest, describeDriverContract } from '../../../support/driver-contract.ts';
 import { fakeClusterStatus, fakeEvent } from '../../../support/fake-picture.ts';
+import { contextOf } from '../../commands/fake-cluster.ts';
 
 /** No time passes in the past. */
 async function openRecording(): Promise<DriverUnderTest> {
@@ -11,4 +13,12 @@ async function openRecording(): Promise<DriverUnderTest> {
 
 describe('the driver of a recording', () => {
   describeDriverContract(openRecording, { capabilities: [], isWritable: false });
+
+  it.each([
+    ['lease ls', 'leases and locks are not recorded'],
+    ['member', 'member needs the live cluster. Read-only.'],
+  ])('explains why it cannot answer %s', async (line, reason) => {
+    const context = contextOf(recordedDriver(fakeClusterStatus(3), []), { wall: 0, readOnlyReason: 'Read-only.' });
+    expect((await runShellLine(line, context)).lines.join(' ')).toContain(reason);
+  });
 });

@@ -143,9 +143,9 @@ describe('refill', () => {
 
   it('refuses another engine instead of recommending --yes', async () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
-    Object.assign(driver, { snapshots: { engineName: 'etcd' } });
+    Object.assign(driver, { dialect: { cannotRefill: true } });
     const { exit, lines } = await runShellLine('refill n3', contextOf(driver));
-    expect([exit, lines[0]]).toEqual([1, expect.stringContaining('refill is not available for etcd')]);
+    expect([exit, lines[0]]).toEqual([1, expect.stringContaining('a member cannot rejoin without its data')]);
   });
 
   it('refuses the leader, and does nothing in a read-only console', async () => {
