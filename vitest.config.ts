@@ -6,7 +6,7 @@ import { RUNS_FULL_SEARCHES, searchCases } from './test/support/search-size.ts';
 
 /** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
 const TIMED_TESTS = [
-  'test/process/{backup-under-load,outages,torture,year}.test.ts',
+  'test/process/{backup-under-load,etcd-api-bursts,outages,torture,year}.test.ts',
   // The problems of its sample are diagnosed without regard to time.
   ...searchCases(['test/process/blind-diagnosis.test.ts'], []),
 ];

@@ -10,7 +10,7 @@ import { EtcdNodes } from '../store/net/etcd-api/nodes.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
 import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
-import { EtcdWriters, putInBurst } from '../support/etcd-writers.ts';
+import { EtcdWriters } from '../support/etcd-writers.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { openSlowRelay } from '../support/slow-relay.ts';
 import { until } from './in-home.ts';
@@ -178,13 +178,6 @@ async function elections({ connect, run }: Store): Promise<object> {
   };
 }
 
-async function bursts({ endpoints }: Store): Promise<object> {
-  return {
-    small: await putInBurst(endpoints[0] ?? '', 1_500, 10),
-    large: await Promise.all(endpoints.map((endpoint) => putInBurst(endpoint, 10, 500_000))),
-  };
-}
-
 /** Writes through each node while each is stopped and started in turn. Returns the outcomes that are neither done nor refused. */
 async function rollingRestart(store: Store, restart: Restart): Promise<object> {
   const { connect, endpoints, run } = store;
@@ -239,11 +232,6 @@ describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, ()
       expect(await compare(elections, roundTripMs)).toMatchObject({ vacant: '2 election: no leader', hasOneRevision: true });
     });
 
-    it('answer every call of a burst', async () => {
-      const ok = new Set(['ok']);
-      expect(await compare(bursts, roundTripMs)).toEqual({ small: ok, large: [ok, ok, ok] });
-    });
-
     it.runIf(roundTripMs > 0 || RUNS_FULL_SEARCHES)(
       'lose no write in a rolling restart, and this store leaves none in doubt',
       async () => {
@@ -251,7 +239,6 @@ describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, ()
         onTestFinished(members.close);
         const restartMember: Restart = (at) => members.stop(at, 'SIGTERM').then(() => members.start(at));
         const real = await rollingRestart(await reach(members, roundTripMs), restartMember);
-        // The shared nodes would read the data of the bursts at each start.
         const cluster = await startNodes();
         onTestFinished(() => cluster[Symbol.asyncDispose]());
         const ours = await rollingRestart(await reach(cluster, roundTripMs), await restartWithOneProcess(cluster));
