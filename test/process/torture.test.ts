@@ -96,6 +96,13 @@ describe('torture', () => {
     expect(await torture([])).toMatchObject({ exit: 1 });
   });
 
+  it.runIf(RUNS_FULL_SEARCHES)('continues until a fault is possible, and prints the flags that repeat its load', async () => {
+    // This seed begins with a ring, which needs four nodes.
+    const { exit, out } = await torture('--seconds 1 --nodes 3 --seed 2 --faults ring,transfer --clients 8'.split(' '));
+    expect([exit, out]).toEqual([0, expect.stringContaining('transfer 1; 1 not possible')]);
+    expect(out).toContain('--clients 8 --rate 400 --least 10');
+  });
+
   it('refuses unknown kinds of fault', async () => {
     expect(await runCommand(['torture', '--out', folder, '--faults', 'earthquake'], {})).toMatchObject({ exit: 2 });
   });

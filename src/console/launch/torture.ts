@@ -191,8 +191,9 @@ function reportLines(report: TortureReport, result: TortureResult, settings: Set
   ];
 }
 
-function replayCommand({ engine, seed, seconds, nodes, kinds }: Settings): string {
+function replayCommand({ engine, seed, seconds, nodes, kinds, clients, perSecond, minPerSecond }: Settings): string {
   const all = engine === 'etcd' ? ETCD_TORTURE_KINDS : TORTURE_FAULT_KINDS;
   const only = kinds.length === all.length ? '' : ` --faults ${kinds.join(',')}`;
-  return `raftkv-tui torture${engine === undefined ? '' : ` --engine ${engine}`} --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}`;
+  const load = ` --clients ${clients} --rate ${perSecond} --least ${minPerSecond}`;
+  return `raftkv-tui torture${engine === undefined ? '' : ` --engine ${engine}`} --seed ${seed} --seconds ${seconds} --nodes ${nodes}${only}${load}`;
 }

@@ -82,6 +82,7 @@ export class TortureRun {
   #epoch = 0;
   #judged = 0;
   #equalState = false;
+  #hasInjected = false;
 
   constructor(parts: TortureRunContext) {
     this.#parts = parts;
@@ -104,7 +105,9 @@ export class TortureRun {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
         await this.#runEpoch({ ...planned, holdMs: planned.holdMs + tortureEngineOf(options).extraHoldMs });
-        const isLast = this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
+        // A run without a fault does not count, so it continues until each kind has had its turn.
+        const needsFault = !this.#hasInjected && planned.number < options.kinds.length;
+        const isLast = !needsFault && this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
         // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
         // nothing new.
         if (isLast || this.#isOver) break;
@@ -177,6 +180,7 @@ export class TortureRun {
       this.#enter('recovering');
       const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
       const faults = await Promise.all(injected);
+      this.#hasInjected ||= faults.some(({ hit }) => hit);
       this.#observer.clearExpectedExits();
       await this.#checkDiagnosis(planned.number);
       this.#enter('reading');
