@@ -179,6 +179,8 @@ async function changeMembers(context: MaintenanceContext, action: MembershipChan
   const result = await applyMemberChange(context, action).catch((error: unknown) => {
     if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
+    if (error instanceof RpcError && error.outcome === 'unknown')
+      throw new RpcError(error.kind, { ...error.data, reason: 'member-change' });
     throw error;
   });
   // The only endpoint may be the member that was removed.
@@ -190,9 +192,13 @@ async function applyMemberChange(context: MaintenanceContext, action: Membership
   switch (action.type) {
     case 'add-member':
       return addMember(context, action);
-    case 'remove-member':
-      await change(context, 'MemberRemove', { ID: fromHex(memberNamed(context, action.node).memberId) });
+    case 'remove-member': {
+      const { memberId, url } = memberNamed(context, action.node);
+      // A member may stop before it answers the call that removes it, so the others are tried first.
+      context.caller.noteFailure(url);
+      await change(context, 'MemberRemove', { ID: fromHex(memberId) });
       return { text: `removed ${action.node}` };
+    }
     case 'promote-member':
       await change(context, 'MemberPromote', { ID: fromHex(memberNamed(context, action.node).memberId) });
       return { text: `${action.node} votes now` };

@@ -101,3 +101,22 @@ it.each([
   const added = await driver.act({ type: 'add-member', node: null, address, out: null, staysLearner: false, force: false });
   expect(added.text).toContain(` --listen-peer-urls ${url} `);
 });
+
+// The bug: a member stops when it is removed, so it left the outcome of its own removal unknown.
+it.each([1, 2])('asks another member to remove n%i', async (member) => {
+  const { driver, members } = await openPair(() => false);
+  await driver.act({ type: 'remove-member', node: asNodeId(`n${member}`), force: false });
+  const wasAsked = members.map(({ requests }) => requests.some(({ path }) => path === 'cluster/member/remove'));
+  expect(wasAsked).toEqual([member !== 1, member !== 2]);
+});
+
+it('marks a member change without an answer, so that the advice is about members and not keys', async () => {
+  const arrived = Promise.withResolvers<number>();
+  const { driver, members } = await openPair((member, { path }) => {
+    if (path === 'cluster/member/remove') arrived.resolve(member);
+    return path === 'cluster/member/remove';
+  });
+  const removal = driver.act({ type: 'remove-member', node: asNodeId('n2'), force: false }).catch((error) => error);
+  members[(await arrived.promise) - 1]?.close();
+  expect(await removal).toMatchObject({ outcome: 'unknown', data: { reason: 'member-change' } });
+});
