@@ -16,7 +16,7 @@ const SLOW_SYNC_MS = 250;
 export const ETCD_QUOTA_WARNING_RATIO = 0.8;
 /** The longest wait for the former leader's status. Then the election is reported without a cause. */
 const CAUSE_TIMEOUT_MS = 3_000;
-/** A former leader with a shorter uptime counts as restarted, which is reported as the election's cause. */
+/** An older restart of the former leader is not reported as an election's cause. */
 const YOUNG_MS = 60_000;
 
 interface PendingElection {
@@ -24,11 +24,14 @@ interface PendingElection {
   readonly former: NodeId | null;
   /** When the change of etcd's leader was noticed, in monotonic milliseconds. */
   readonly since: number;
+  /** When the former leader was first seen leading. */
+  readonly formerSince: number;
 }
 
 export class EtcdClusterEvents {
   readonly #words = new EventFormatter();
   #leader: NodeId | null = null;
+  #leaderSince = 0;
   #pending: PendingElection | null = null;
   #transferredTo: NodeId | null = null;
 
@@ -59,7 +62,8 @@ export class EtcdClusterEvents {
 
   #elections(after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
     if (after.leader !== null && after.leader !== this.#leader) {
-      this.#pending = { leader: after.leader, former: this.#leader, since: now };
+      this.#pending = { leader: after.leader, former: this.#leader, since: now, formerSince: this.#leaderSince };
+      this.#leaderSince = now;
       this.#leader = after.leader;
     }
     const pending = this.#pending;
@@ -76,7 +80,7 @@ export class EtcdClusterEvents {
     return this.#describe(node, status, pending.former === null ? null : this.#causeOf(pending, former));
   }
 
-  #causeOf({ former, leader }: PendingElection, node: ObservedNode | undefined): string {
+  #causeOf({ former, formerSince, leader }: PendingElection, node: ObservedNode | undefined): string {
     const isTransfer = this.#transferredTo === leader;
     this.#transferredTo = null;
     if (isTransfer) return 'the leadership was transferred to it';
@@ -87,7 +91,8 @@ export class EtcdClusterEvents {
     const syncMs = node.status?.sync.p99Ms ?? 0;
     if (syncMs > SLOW_SYNC_MS) return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
     const uptimeMs = node.status?.uptimeMs ?? 0;
-    if (uptimeMs > 0 && uptimeMs < YOUNG_MS) return `${former} was started again`;
+    const startedAt = (node.seenAt ?? 0) - uptimeMs;
+    if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) return `${former} was started again`;
     return `the previous leader ${former} is reachable, so its messages were late or it transferred leadership`;
   }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
+import { asMillis, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus, ObservedNode } from '../../../src/ops/cluster/driver.ts';
 import { EtcdClusterEvents } from '../../../src/ops/etcd/cluster-events.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
@@ -53,6 +53,15 @@ describe('the cause of an election', () => {
     expect(told).toContain('n2 leads in term 3 (n1 does not answer)');
     expect(told).toContain('n1 does not answer: nothing listens there');
     expect(told.filter((text) => text.includes('leads in term 3'))).toHaveLength(1);
+  });
+
+  it.each([
+    ['is a restart if the former leader started after it was seen leading', 2_000, 'n1 was started again'],
+    ['is not a restart just because the cluster is young', 20_000, 'the previous leader n1 is reachable'],
+  ])('%s', (_, uptimeMs, cause) => {
+    const n1 = { status: fakeStatus(asNodeId('n1'), { role: 'follower', uptimeMs: asMillis(uptimeMs) }) };
+    const events = eventsBetween([clusterStatusOf('n1', 2, 0), 0], [clusterStatusOf('n2', 3, 10_500, { n1 }), 10_000]);
+    expect(events).toContainEqual(expect.stringContaining(`n2 leads in term 3 (${cause}`));
   });
 
   it('is the slow disk of a leader that still answers', () => {
