@@ -5,7 +5,7 @@ export function explainUnsuitableCluster(
   driver: ClusterDriver,
   what: 'lesson' | 'scenario' | 'lesson or scenario',
 ): string | null {
-  if (driver.status().dir === null) return `a ${what} injects faults, so it needs a cluster on this machine`;
   if (driver.logRows === undefined) return `a ${what} reads the Raft log, which this cluster does not show`;
+  if (driver.status().dir === null) return `a ${what} injects faults, so it needs a cluster on this machine`;
   return null;
 }

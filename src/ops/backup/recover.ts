@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
+import { assertStoreFiles } from '../cluster/launch/engine.ts';
 import {
   type RecoveryResult,
   readNodeConfigFromFolder,
@@ -21,6 +22,7 @@ export async function runRecoverCommand(invocation: CliCommandInvocation): Promi
   const folder = invocation.args[0];
   if (folder !== undefined) return recoverOne(invocation, folder);
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
+  assertStoreFiles('recover', file);
   const result = await recoverCluster(dir, file, (plan) => isConfirmed(invocation, plan, file.name));
   return report(invocation, result, [`start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`]);
 }

@@ -2,10 +2,13 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { isSelective } from '../../../store/fault/plan.ts';
 import { writeEtcdConfigs } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
+import { isPortFree } from '../files/ports.ts';
+import { portProblem } from '../launch/usable-ports.ts';
 import { spawnNodeProcess } from '../processes/processes.ts';
 import { connectMembers, syncProxy } from '../proxy/proxy-control.ts';
 import type { ClientFaultSupport, FaultHost } from './fault-controller.ts';
@@ -17,6 +20,8 @@ export interface NodeAccess extends Pick<FaultHost, 'push' | 'clientFaultSupport
 
 /** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
 const PUSH_MS = 1_500;
+/** A process that was just killed may still hold its port. */
+const PORT_RELEASE_MS = 2_000;
 
 /** The nodes of this store apply the rules themselves. */
 export function storeNodeAccess(dir: string, admin: ClusterClient): NodeAccess {
@@ -54,6 +59,7 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
   };
   return {
     start: async (node) => {
+      await assertClientPortFree(file, node);
       await writeEtcdConfigs(dir, file, [node]);
       const { pid } = await spawnNodeProcess(dir, node);
       const [problem] = await inTurn(connectMembers);
@@ -62,4 +68,11 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
     },
     push: async () => void (await inTurn(syncProxy)),
   };
+}
+
+/** A member of etcd answers only once it reaches a quorum, so its start cannot be awaited like that of a node of this store. */
+async function assertClientPortFree({ nodes }: ClusterConfig, node: NodeId): Promise<void> {
+  const member = nodes.find(({ id }) => id === node);
+  if (member === undefined || (await poll(() => isPortFree(member.port), { timeoutMs: PORT_RELEASE_MS }))) return;
+  throw new ClusterError(`${node} ${portProblem(member, null).reason}`);
 }

@@ -1,4 +1,5 @@
 /** What the start of a local cluster leaves to the database program that its nodes run. etcd's is in ops/etcd/local-etcd.ts. */
+import { ClusterError } from '../../../base/cluster-error.ts';
 import { writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { choosePorts, createMemberConfig } from './usable-ports.ts';
@@ -32,3 +33,12 @@ export const STORE_ENGINE: LocalClusterEngine = {
   // This module is loaded while the nodes start, since loading takes about as long as their start.
   waitForLeader: async (...args) => (await import('./wait-for-leader.ts')).waitForLeader(...args),
 };
+
+/** For a command that would take the data of another engine for lost, or make it unusable. */
+export function assertStoreFiles(command: string, { name, engine }: ClusterConfig): void {
+  if (engine === undefined) return;
+  throw new ClusterError(
+    `${command} works only on the files of this store, and '${name}' runs ${engine}. Nothing was changed. ` +
+      'To copy its keys to a new cluster, use backup and import.',
+  );
+}

@@ -12,6 +12,7 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findFreePorts } from '../files/ports.ts';
+import { assertStoreFiles } from './engine.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import { createMemberConfig } from './usable-ports.ts';
 
@@ -29,6 +30,7 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
   return withClusterFolderLock(dir, () =>
     withNodeDataLocked(dir, ids, async () => {
       const former = await readUncheckedClusterConfig(dir);
+      if (former !== null) assertStoreFiles('separate', former);
       const members = former?.nodes.map(({ id }) => id) ?? ids;
       const ports = await findFreePorts(members.length);
       const etcdApi = former?.options.etcdApi;

@@ -29,6 +29,8 @@ export async function replaceOccupiedNodePorts(
   const allDown = missing.length === file.nodes.length;
   const basePort = wanted ?? file.options.basePort;
   const moved = wanted !== undefined && wanted !== file.options.basePort;
+  if (moved && fixedPortsReason !== undefined)
+    throw new ClusterError(`The ports of '${file.name}' cannot be changed: ${fixedPortsReason}. Leave out --base-port.`);
   if (moved && !allDown)
     throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
   const nodes = moved
@@ -36,10 +38,10 @@ export async function replaceOccupiedNodePorts(
     : file.nodes;
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
-  if (moved && fixedPortsReason !== undefined)
-    throw new ClusterError(`The ports of '${file.name}' cannot be changed: ${fixedPortsReason}.`);
   const isFixed = basePort !== null || !allDown || fixedPortsReason !== undefined;
-  if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, basePort !== null)) };
+  const otherPorts = basePort === null ? 'start it again for other ports' : 'choose another --base-port';
+  const alternative = fixedPortsReason === undefined ? otherPorts : null;
+  if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, alternative)) };
   if (taken.length === 0 && !moved) return { file, blocked: [] };
   beforeChange?.();
   const fresh = await findFreePorts(taken.length);
@@ -67,11 +69,12 @@ export function assertNoOccupiedPorts(taken: readonly Member[]): void {
   throw new ClusterError(`Port ${ports} is in use by another program. Choose another --base-port.`);
 }
 
-function portProblem({ id, port }: Member, isChosen: boolean): UnavailableNode {
-  const next = isChosen ? 'choose another --base-port' : 'start it again for other ports';
+/** `alternative` says how a stopped cluster gets other ports. It is null if the cluster cannot. */
+export function portProblem({ id, port }: Member, alternative: string | null): UnavailableNode {
+  const next = alternative === null ? 'and start it again' : `or stop the whole cluster and ${alternative}`;
   return {
     node: id,
-    reason: `cannot start: port ${port} is in use by another program. End that program, or stop the whole cluster and ${next}.`,
+    reason: `cannot start: port ${port} is in use by another program. End that program, ${next}.`,
   };
 }
 

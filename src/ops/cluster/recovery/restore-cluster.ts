@@ -25,7 +25,8 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
   const dir = resolveClusterDir(which);
   if ((await listNodeFolders(dir)) === null) return;
   throw new ClusterError(
-    `There is already a cluster in ${dir}. Restore into another with --cluster NAME, or replace it: add --yes.`,
+    `There is already a cluster in ${dir}. Restore into another with --cluster NAME, or load the keys into this one with import. ` +
+      'To delete it and create a cluster of this store in its place, add --yes.',
   );
 }
 
