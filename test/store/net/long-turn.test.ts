@@ -53,6 +53,8 @@ it.each([
   await using nodes = await new EtcdNodes().start(2, {}, { electionMs: ELECTION_MS });
   const status = () => nodes.own(0, 'node.status', {}) as Promise<MemberStatus>;
   const clients = await Promise.all(Array.from({ length: CLIENTS }, () => open(nodes)));
+  // A follower can repeat only a reply that it has sent, and its first one waits for its disk.
+  await nodes.own(0, 'kv.put', { key: 'before', value: '' });
   const { leader, term } = await status();
   for (const action of ['call', 'leave'] as const) {
     const stretched = stretchTurn();
