@@ -6,18 +6,22 @@ import type { ReplicaClock } from '../replica/ports.ts';
 /** Callbacks that wait for the next turn of the event loop. One setImmediate runs them all, unless they take long. */
 let due: (() => void)[] = [];
 let lastRunAt = 0;
-let hasReadAgain = false;
+/** The length of the gap for which the callbacks were last put off; 0 once they have run. */
+let deferredForMs = 0;
 
 /** Each stage of a large write takes tens of milliseconds. After one, timers and sockets are served before the next. */
 function runDue(): void {
   const now = performance.now();
+  const gapMs = now - lastRunAt;
+  lastRunAt = now;
   // Messages that came during a long turn may be unread. The replica must see them before it checks its timeouts.
-  hasReadAgain = !hasReadAgain && now - lastRunAt > LIMITS.heartbeatMs;
-  if (hasReadAgain) {
+  // The extra read may be a long turn too. Only a much longer one causes another, so a steady overload cannot starve the replica.
+  if (gapMs > Math.max(LIMITS.heartbeatMs, 2 * deferredForMs)) {
+    deferredForMs = gapMs;
     setImmediate(runDue);
     return;
   }
-  lastRunAt = now;
+  deferredForMs = 0;
   const callbacks = due;
   const until = now + LIMITS.turnMs;
   due = [];

@@ -43,3 +43,19 @@ it('reads the sockets once more before the first callback after a long turn', as
   await new Promise(setImmediate);
   expect(seen).toEqual(['end of the long turn', 'callback', 'end of the next turn']);
 });
+
+// The bug: a crowd that arrived during the extra read of an idle leader deposed it, because its followers' replies were unread.
+it('reads the sockets again if the extra read was itself a much longer turn', async () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  await new Promise<void>(systemClock.soon);
+  now.mockReturnValue(LIMITS.heartbeatMs + 1);
+  const seen: string[] = [];
+  const ran = new Promise<void>(systemClock.soon).then(() => seen.push('callback'));
+  setImmediate(() => {
+    now.mockReturnValue(20 * LIMITS.heartbeatMs);
+    setImmediate(() => seen.push('end of the long turn'));
+  });
+  await ran;
+  expect(seen).toEqual(['end of the long turn', 'callback']);
+});
