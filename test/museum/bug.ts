@@ -1,6 +1,6 @@
 /** What an exhibit is. Data alone: nothing here may load the source before the bug is planted in it. */
 
-import type { LastClientFault } from '../../src/lab/sim/clients/programs/program-load.ts';
+import type { SimOptionOverrides } from '../../src/lab/sim/options.ts';
 
 /** `find` stands exactly once in `file` (under src), and `replace` takes its place. */
 export interface Edit {
@@ -11,29 +11,16 @@ export interface Edit {
 
 /** Who is expected to notice. */
 export type Catcher =
-  | {
+  /** The overrides aim each seed at the bug. */
+  | (SimOptionOverrides & {
       readonly by: 'simulation';
       /** The promises that may be seen broken; any other failure does not count. */
       readonly breaks: RegExp;
-      /** The first seed that catches it, as of the last search: tried first. Null before any search. */
-      readonly seed: number | null;
-      readonly nodes?: number;
-      /** Clients use transactions and leases. */
-      readonly transactions?: boolean;
-      /** The nodes are in distant regions. */
-      readonly distant?: boolean;
-      readonly changeMembers?: boolean;
-      /** Data folders are mixed up. */
-      readonly folders?: boolean;
-      /** The lasting condition of the disks that the healed cluster goes through. */
-      readonly hardship?: 'slow-disks' | 'full-disks' | 'rot-in-use';
-      /** Programs use the published client, and this is their last fault. */
-      readonly programs?: LastClientFault;
       /** The scenario that tells its story: it is what catches the bug when the remembered seed does not, or none is known. */
       readonly scenario?: string;
-    }
-  /** Random walks on the core (test/walks). `breaks` and `seed` are as for the simulator. */
-  | { readonly by: 'walks'; readonly breaks: RegExp; readonly seed: number | null }
+    })
+  /** Random walks on the core (test/walks). `breaks` is as for the simulator. */
+  | { readonly by: 'walks'; readonly breaks: RegExp }
   /** The simulator, by the limit of what 99 of 100 seeds take to recover: so many seeds from 1 on, fewer when enough are slow. */
   | { readonly by: 'recovery'; readonly seeds: number }
   /** A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not what is written there. */

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import type { Bug, Catcher } from './bug.ts';
 import { BUGS } from './catalogue.ts';
 import { plant } from './plant.ts';
+import { rememberedSeed } from './remember.ts';
 import { failuresOf } from './unit-tests.ts';
 import type { ExhibitLine, Verdict } from './verdict.ts';
 
@@ -25,16 +26,17 @@ async function hunt(bug: Bug, most: number, searches: boolean): Promise<Verdict>
     const how = scenarioDiffers(caught.name);
     return { caught: how !== null, seeds: null, seed: null, how: how ?? 'it comes out as written' };
   }
-  if (caught.by === 'walks') return huntByWalks(caught, searches);
-  return caught.by === 'recovery' ? huntBySlowness(caught.seeds) : huntBySeeds(caught, most, searches);
+  const remembered = searches ? null : rememberedSeed(bug.name);
+  if (caught.by === 'walks') return huntByWalks(caught.breaks, remembered);
+  return caught.by === 'recovery' ? huntBySlowness(caught.seeds) : huntBySeeds(caught, remembered, most, searches);
 }
 
 /** A walk takes a two-hundredth of the time of a seed, and catches less. */
 const MAX_WALKS = 300_000;
 
-async function huntByWalks({ breaks, seed: remembered }: Extract<Catcher, { by: 'walks' }>, searches: boolean): Promise<Verdict> {
+async function huntByWalks(breaks: RegExp, remembered: number | null): Promise<Verdict> {
   const { walk } = await import('../walks/walk.ts');
-  for (let tried = remembered === null || searches ? 1 : 0; tried <= MAX_WALKS; tried += 1) {
+  for (let tried = remembered === null ? 1 : 0; tried <= MAX_WALKS; tried += 1) {
     const seed = tried === 0 ? (remembered ?? 0) : tried;
     const [how = ''] = walk(seed)?.split('\n') ?? [];
     if (breaks.test(how)) return { caught: true, seeds: Math.max(tried, 1), seed, how };
@@ -56,7 +58,7 @@ async function huntBySlowness(seeds: number): Promise<Verdict> {
   throw new Error('no seeds to run');
 }
 
-async function huntBySeeds(caught: BySimulation, most: number, searches: boolean): Promise<Verdict> {
+async function huntBySeeds(caught: BySimulation, remembered: number | null, most: number, searches: boolean): Promise<Verdict> {
   const { scenarioDiffers } = await import('./scenarios.ts');
   const { simulateSeed } = await import('./seeds.ts');
   const others = new Map<string, number>();
@@ -66,13 +68,13 @@ async function huntBySeeds(caught: BySimulation, most: number, searches: boolean
     others.set(failure.invariant, (others.get(failure.invariant) ?? 0) + 1);
     return null;
   };
-  if (caught.seed !== null && !searches) {
-    const how = await fails(caught.seed);
-    if (how !== null) return { caught: true, seeds: 1, seed: caught.seed, how };
+  if (remembered !== null) {
+    const how = await fails(remembered);
+    if (how !== null) return { caught: true, seeds: 1, seed: remembered, how };
   }
   const story = (): string | null => (caught.scenario === undefined ? null : scenarioDiffers(caught.scenario));
   const told = searches ? null : story();
-  if (told !== null) return { caught: true, seeds: caught.seed === null ? 0 : 1, seed: null, how: told };
+  if (told !== null) return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
   for (let seed = 1; seed <= most; seed += 1) {
     const how = await fails(seed);
     if (how !== null) return { caught: true, seeds: seed, seed, how };
@@ -96,19 +98,19 @@ async function control(): Promise<Verdict> {
   const slowness = most > 0 ? await huntBySlowness(most) : null;
   if (slowness?.caught) failed.push(slowness.how);
   const ran = new Set<string>();
-  for (const { caught } of BUGS) {
+  for (const { caught, name } of BUGS) {
     let scenario: string | undefined;
     if (caught.by === 'scenario') scenario = caught.name;
     else if (caught.by === 'simulation') scenario = caught.scenario;
     if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
-    if (caught.by === 'walks' && caught.seed !== null) failed.push(...[walk(caught.seed)].flatMap((how) => how ?? []));
-    if (caught.by !== 'simulation' || caught.seed === null) continue;
-    const { seed, nodes, transactions, distant, changeMembers, folders, hardship, programs } = caught;
-    const run = JSON.stringify([seed, nodes, transactions, distant, changeMembers, folders, hardship, programs]);
+    const seed = rememberedSeed(name);
+    if (caught.by === 'walks' && seed !== null) failed.push(...[walk(seed)].flatMap((how) => how ?? []));
+    if (caught.by !== 'simulation' || seed === null) continue;
+    const run = JSON.stringify({ ...caught, breaks: undefined, scenario: undefined, seed });
     if (ran.has(run)) continue;
     ran.add(run);
-    const failure = await simulateSeed(caught.seed, caught);
-    if (failure !== null) failed.push(`seed ${caught.seed}: ${failure.message}`);
+    const failure = await simulateSeed(seed, caught);
+    if (failure !== null) failed.push(`seed ${seed}: ${failure.message}`);
     seeds += 1;
     say({ type: 'progress', seeds });
   }

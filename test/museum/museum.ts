@@ -3,7 +3,7 @@
  *
  *   --only NAME    this one alone (may be repeated)      --jobs N    processes at a time (default: the processors)
  *   --seeds N      the most seeds for each (300)         --search    search from seed 1, not from the remembered one
- *   --json         one line of JSON for each bug     --remember  write the seeds that were found into the exhibits
+ *   --json         one line of JSON for each bug     --remember  write the seeds that were found to remembered-seeds.json
  */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';

@@ -1,18 +1,21 @@
-/** Writes the seeds that a search has found into the exhibits. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+/** The seed or walk that last caught each bug. `npm run museum -- --remember` generates the file. */
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { BUGS } from './catalogue.ts';
 
-const FOLDER = join(import.meta.dirname, 'bugs');
+const FILE = join(import.meta.dirname, 'remembered-seeds.json');
 
-/** The bug's own `seed` is the first one after its name. */
+const read = (): Record<string, number> => JSON.parse(readFileSync(FILE, 'utf8'));
+
+const SEEDS_AT_START = read();
+
+export function rememberedSeed(name: string): number | null {
+  return SEEDS_AT_START[name] ?? null;
+}
+
+/** Also drops the bugs that have left the catalogue. Other exhibits may be reading the file, so it is replaced atomically. */
 export function remember(name: string, seed: number): void {
-  for (const file of readdirSync(FOLDER)) {
-    const path = join(FOLDER, file);
-    const text = readFileSync(path, 'utf8');
-    const place = text.indexOf(`name: '${name}',`);
-    if (place < 0) continue;
-    const head = text.slice(0, place);
-    writeFileSync(path, head + text.slice(place).replace(/seed: (?:null|\d+)/, `seed: ${seed}`));
-    return;
-  }
+  const names = BUGS.flatMap((bug) => ('breaks' in bug.caught ? bug.name : [])).sort();
+  writeFileSync(`${FILE}.tmp`, `${JSON.stringify({ ...read(), [name]: seed }, names, 2)}\n`);
+  renameSync(`${FILE}.tmp`, FILE);
 }

@@ -1,5 +1,6 @@
 /** The museum's table, for people and for programs. */
 import type { Bug, Catcher } from './bug.ts';
+import { rememberedSeed } from './remember.ts';
 import type { Verdict } from './verdict.ts';
 
 const WIDTHS = [31, 46, 11] as const;
@@ -39,7 +40,7 @@ export function summary(verdicts: ReadonlyMap<Bug, Verdict>, control: Verdict | 
   }
   const words = control === null ? [] : [control.caught ? 'the control fails' : `the control passes (${control.seeds} seeds)`];
   const fell = [...verdicts]
-    .filter(([bug, verdict]) => verdict.caught && isMoved(bug.caught, verdict))
+    .filter(([bug, verdict]) => verdict.caught && isMoved(bug, verdict))
     .map(([{ name }, { seed }]) => `${name}: ${seed}`);
   const moved = fell.length === 0 ? [] : [`caught by another seed than remembered: ${fell.join(', ')}`];
   const by = ['seeds', 'walks', 'scenarios', 'tests'].map((what) => `${counts.get(what) ?? 0} by ${what}`).join(', ');
@@ -62,8 +63,8 @@ function seedsWords(catcher: Catcher, { caught, seed }: Verdict): string {
   return caught ? 'scenario' : '-';
 }
 
-function isMoved(catcher: Catcher, { seed }: Verdict): boolean {
-  return 'seed' in catcher && seed !== catcher.seed;
+function isMoved({ caught, name }: Bug, { seed }: Verdict): boolean {
+  return 'breaks' in caught && seed !== rememberedSeed(name);
 }
 
 /** The promise without its details. */

@@ -9,7 +9,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'retryUnknown() repeats the newest write, whichever its caller means',
     source: 'release 0.4.0',
     edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
-    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, seed: 27, programs: 'none' },
+    caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, programs: 'none' },
   },
   {
     name: 'read-without-a-relay',
@@ -22,7 +22,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: "if (to === 'leader') return { to, forward: false };",
       },
     ],
-    caught: { by: 'simulation', breaks: NO_PROGRESS, seed: 2, programs: 'cut from the leader' },
+    caught: { by: 'simulation', breaks: NO_PROGRESS, programs: 'cut from the leader' },
   },
   {
     name: 'survey-too-short-for-the-link',
@@ -31,7 +31,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       { file: 'client/role-probes.ts', find: 'PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;', replace: 'PROBE_TIMEOUT_MS = 500;' },
     ],
-    caught: { by: 'simulation', breaks: NO_PROGRESS, seed: 1, programs: 'slow links and a new leader' },
+    caught: { by: 'simulation', breaks: NO_PROGRESS, programs: 'slow links and a new leader' },
   },
   {
     name: 'lock-gives-up-early',
@@ -44,14 +44,14 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'await grant();',
       },
     ],
-    caught: { by: 'simulation', breaks: /a call waits out an outage/, seed: 1, programs: 'outage' },
+    caught: { by: 'simulation', breaks: /a call waits out an outage/, programs: 'outage' },
   },
   {
     name: 'lease-lost-at-its-grant',
     title: 'A slow grant yields a lease whose time has already run out',
     source: 'release 0.4.0',
     edits: [{ file: 'client/kept-leases.ts', find: 'MAX_GRANT_SHARE = 1 / 2;', replace: 'MAX_GRANT_SHARE = Infinity;' }],
-    caught: { by: 'simulation', breaks: /not lost when it is granted/, seed: 5, programs: 'outage' },
+    caught: { by: 'simulation', breaks: /not lost when it is granted/, programs: 'outage' },
   },
   {
     name: 'pipelined-write-overtakes',
@@ -64,6 +64,6 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, seed: 27, programs: 'none' },
+    caught: { by: 'simulation', breaks: /in the order of its calls/, programs: 'none' },
   },
 ];

@@ -16,7 +16,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /sets aside only data|intact disk does not halt/, folders: true, seed: 56 },
+    caught: { by: 'simulation', breaks: /sets aside only data|intact disk does not halt/, folders: true },
   },
   {
     name: 'first-start-image-votes',
@@ -29,7 +29,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 850 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true },
   },
   {
     name: 'older-disk-admitted',
@@ -42,7 +42,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "return 'current';",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true, seed: 58 },
+    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true },
   },
   {
     name: 'verdict-never-ends',
@@ -59,7 +59,6 @@ export const DISK_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
       folders: true,
-      seed: 121,
     },
   },
   {
@@ -67,7 +66,7 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
     edits: [{ file: 'store/node/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
-    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true, seed: 34 },
+    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true },
   },
   {
     name: 'full-leader-tries-once',
@@ -85,14 +84,14 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /a majority with room accepts writes/, hardship: 'full-disks', seed: 3 },
+    caught: { by: 'simulation', breaks: /a majority with room accepts writes/, hardship: 'full-disks' },
   },
   {
     name: 'damaged-snapshot-sent-forever',
     title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
     edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use', seed: 11 },
+    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use' },
   },
   {
     name: 'elections-faster-than-disks',
@@ -110,7 +109,7 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'const isWriting = false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /slow disks elect a leader/, hardship: 'slow-disks', seed: 2 },
+    caught: { by: 'simulation', breaks: /slow disks elect a leader/, hardship: 'slow-disks' },
   },
   {
     name: 'full-learner-campaigns',
@@ -123,6 +122,6 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'if (false) {\n      state.timer.restart(state.now);',
       },
     ],
-    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true, seed: 8 },
+    caught: { by: 'simulation', breaks: /only nodes that may vote campaign/, changeMembers: true },
   },
 ];

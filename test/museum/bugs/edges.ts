@@ -7,7 +7,7 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A node that missed a change refuses a leader that joined meanwhile',
     source: 'release 0.2.0; dissertation §4.1',
     edits: [{ file: 'store/raft/members/admission.ts', find: ' && !mayHaveJoined)', replace: ')' }],
-    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/, seed: 110 },
+    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/ },
   },
   {
     name: 'quota-stops-deletes',
@@ -20,20 +20,20 @@ export const EDGE_BUGS: readonly Bug[] = [
         replace: 'this.#options.refusesGrowth',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a full quota/, seed: 30 },
+    caught: { by: 'simulation', breaks: /^a full quota/ },
   },
   {
     name: 'feature-used-early',
     title: 'Any report of a member counts as a report of every feature',
     source: 'our own rule',
     edits: [{ file: 'store/raft/members/features.ts', find: '?.includes(feature)', replace: '' }],
-    caught: { by: 'simulation', breaks: /^every voter understands/, seed: 12, transactions: true },
+    caught: { by: 'simulation', breaks: /^every voter understands/, transactions: true },
   },
   {
     name: 'entry-larger-than-a-frame',
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',
     edits: [{ file: 'store/wire/raft-frames.ts', find: 'return fits ?', replace: 'return fits || roomBytes > 0 ?' }],
-    caught: { by: 'simulation', breaks: /fits into a frame/, seed: 136 },
+    caught: { by: 'simulation', breaks: /fits into a frame/ },
   },
 ];

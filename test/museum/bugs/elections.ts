@@ -13,7 +13,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/, seed: 32 },
+    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/ },
   },
   {
     name: 'candidacy-before-durable',
@@ -29,7 +29,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: 191,
       scenario: 'storage-stall',
     },
   },
@@ -52,7 +51,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^one vote per term|^one leader per term|^a vote is on disk/,
-      seed: 191,
       scenario: 'storage-stall',
     },
   },
@@ -72,7 +70,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       });`,
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^one vote per term/, seed: 4 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^one vote per term/ },
   },
   {
     name: 'term-adopted-not-written',
@@ -88,7 +86,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^entries are on the disk|^a vote is on disk|^\/data|the recovered term covers/,
-      seed: 2,
     },
   },
   {
@@ -103,7 +100,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
           'hardState: { ...newest.hardState, term: entries.length === 0 ? newest.hardState.term : lastScannedLogEntryId(scanned).term, votedFor: null },',
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^term and vote are there/ },
   },
   {
     name: 'vote-kept-over-terms',
@@ -112,7 +109,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     edits: [
       { file: 'store/raft/state.ts', find: 'this.#term = newer;\n    this.#votedFor = null;', replace: 'this.#term = newer;' },
     ],
-    caught: { by: 'simulation', breaks: /^one vote a term/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^one vote a term/ },
   },
   {
     name: 'vote-without-log-check',
@@ -129,7 +126,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /holds everything committed|^all commit the same|^a leader of a later term|agrees with what is committed|^what is committed is never truncated/,
-      seed: 12,
     },
   },
   {
@@ -147,7 +143,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /holds everything committed|^all commit the same|^a leader of a later term|agrees with what is committed|^what is committed is never truncated/,
-      seed: null,
       scenario: 'figure-8-safe',
     },
   },
@@ -163,7 +158,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       },
       { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== electionTerm) return;', replace: '' },
     ],
-    caught: { by: 'simulation', breaks: /^one leader per term|^one leader a term/, seed: null, scenario: 'stale-vote-replies' },
+    caught: { by: 'simulation', breaks: /^one leader per term|^one leader a term/, scenario: 'stale-vote-replies' },
   },
   {
     name: 'votes-twice',
@@ -181,7 +176,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'assert(candidate !== undefined,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^one vote per term|^one leader per term|^one leader a term/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^one vote per term|^one leader per term|^one leader a term/ },
   },
   {
     name: 'half-is-a-majority',
@@ -197,7 +192,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|^one leader per term|^one leader a term|holds everything committed|^all commit the same/,
-      seed: 34,
     },
   },
   {
@@ -211,7 +205,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: null, scenario: 'transfer' },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, scenario: 'transfer' },
   },
   {
     name: 'single-node-waits-for-votes',
@@ -224,7 +218,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'if (preVote) this.#granted.add(state.id);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster/, seed: 1, nodes: 1 },
+    caught: { by: 'simulation', breaks: /^a healed cluster/, nodes: 1 },
   },
   {
     name: 'no-pre-vote',
@@ -245,7 +239,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^healed nodes|^a leader that a majority hears|^a cluster with one/,
-      seed: null,
       scenario: 'pre-vote',
     },
   },
@@ -263,7 +256,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a cluster with one|^a leader that a majority hears|^a healed/,
-      seed: null,
       scenario: 'check-quorum',
     },
   },
@@ -281,7 +273,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a leader that a majority hears|^a cluster with one/,
-      seed: null,
       scenario: 'leader-lives',
     },
   },
@@ -309,7 +300,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'this.#giveUpAt = asMillis(now + 1e9 * electionMs);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a cluster with one faulty part makes progress/, seed: 4 },
+    caught: { by: 'simulation', breaks: /^a cluster with one faulty part makes progress/ },
   },
   {
     name: 'timeouts-without-chance',

@@ -15,14 +15,14 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: 'this.#lease.onRoundSent(promise.readRound, this.#state.now);\n    this.#lease.onPromise(promise,',
       },
     ],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-late-answer' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-late-answer' },
   },
   {
     name: 'lease-of-a-restarted-voter',
     title: 'A voter that was restarted forgets that it has just answered a leader',
     source: '#16: dissertation §6.4.1',
     edits: [{ file: 'store/raft/roles/lease.ts', find: 'this.#until = this.#earlierUntil;', replace: 'this.#until = now;' }],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-restarted-voter' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-restarted-voter' },
   },
   {
     name: 'lease-of-the-leaders-timeout',
@@ -35,7 +35,7 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: 'Math.max(this.#leaseMs, shortest * 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-patient-leader' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-patient-leader' },
   },
   {
     name: 'lease-of-a-shorter-timeout',
@@ -59,7 +59,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     title: 'A leader keeps its lease though it has told another to campaign',
     source: '#16: dissertation §3.10, §6.4.1',
     edits: [{ file: 'store/raft/roles/leader.ts', find: '() => this.#lease.giveUp()', replace: '() => {}' }],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-transfer' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-transfer' },
   },
   {
     name: 'lease-ends-with-connection',
@@ -87,7 +87,7 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: 'state.timer.hurry(state.now);',
       },
     ],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-binds-votes' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-binds-votes' },
   },
   {
     name: 'lease-before-own-term',
@@ -100,7 +100,7 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },
     ],
-    caught: { by: 'simulation', breaks: STALE, seed: null, scenario: 'lease-new-leader' },
+    caught: { by: 'simulation', breaks: STALE, scenario: 'lease-new-leader' },
   },
   {
     name: 'etcd-range-unconfirmed',

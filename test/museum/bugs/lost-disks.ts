@@ -31,7 +31,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     title: 'A node with an empty disk takes no account of a member that is being removed, and votes twice in a term',
     source: 'our own rule',
     edits: [LEAVING_NOT_ASKED, REMOVED_GETS_VOTES, WITNESS_OF_ANY_TERM, TERM_NOT_RAISED],
-    caught: { by: 'walks', breaks: /^one vote per term|^one leader/, seed: 13255 },
+    caught: { by: 'walks', breaks: /^one vote per term|^one leader/ },
   },
   {
     name: 'leaving-member-not-asked',
@@ -59,7 +59,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'this.isAlone ?',
       },
     ],
-    caught: { by: 'walks', breaks: /^no read is stale/, seed: 10357 },
+    caught: { by: 'walks', breaks: /^no read is stale/ },
   },
   {
     name: 'abandoned-change-remembered',
@@ -77,7 +77,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: '  #isRepairUnwritten = false;\n  #heard = null;',
       },
     ],
-    caught: { by: 'walks', breaks: /makes progress/, seed: 3048 },
+    caught: { by: 'walks', breaks: /makes progress/ },
   },
   {
     name: 'distant-disk-never-filled',
@@ -90,7 +90,7 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, seed: 4, distant: true },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, distant: true },
   },
   {
     name: 'empty-disks-refuse-each-other',

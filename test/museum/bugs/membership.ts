@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/, seed: 5 },
+    caught: { by: 'simulation', breaks: /new voters commits/ },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -26,7 +26,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (configuration.outgoing.length >= 0) return incoming;',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters elects/, seed: 31 },
+    caught: { by: 'simulation', breaks: /new voters elects/ },
   },
   {
     name: 'change-before-own-commit',
@@ -39,7 +39,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'return log.termAt(commitIndex) !== null || term > 0;',
       },
     ],
-    caught: { by: 'simulation', breaks: /commits in its own term/, seed: 5 },
+    caught: { by: 'simulation', breaks: /commits in its own term/ },
   },
   {
     name: 'two-changes-at-once',
@@ -52,7 +52,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: /one step at a time/, seed: 5 },
+    caught: { by: 'simulation', breaks: /one step at a time/ },
   },
   {
     name: 'configuration-not-rolled-back',
@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/, seed: 45 },
+    caught: { by: 'simulation', breaks: /newest configuration in its log/ },
   },
   {
     name: 'joint-left-half-done',
@@ -79,7 +79,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /completes its change/, seed: 22 },
+    caught: { by: 'simulation', breaks: /completes its change/ },
   },
   {
     name: 'removed-leader-stays',
@@ -92,7 +92,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (!current.voters.includes(id)) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /steps down when its removal|completes its change/, seed: 48 },
+    caught: { by: 'simulation', breaks: /steps down when its removal|completes its change/ },
   },
   {
     name: 'leaving-voter-never-stands',
@@ -105,7 +105,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'this.isVoter;',
       },
     ],
-    caught: { by: 'simulation', breaks: /makes progress/, seed: 46 },
+    caught: { by: 'simulation', breaks: /makes progress/ },
   },
   {
     name: 'former-member-returns',
@@ -118,7 +118,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'simulation', breaks: /name of a former member/, seed: 22 },
+    caught: { by: 'simulation', breaks: /name of a former member/ },
   },
   {
     name: 'repairing-voter-takes-any-log',
@@ -131,6 +131,6 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
-    caught: { by: 'simulation', breaks: /holds everything committed/, seed: 23 },
+    caught: { by: 'simulation', breaks: /holds everything committed/ },
   },
 ];

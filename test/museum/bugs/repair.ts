@@ -16,7 +16,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return { ...found, repairFrom: null };',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term/ },
   },
   {
     name: 'repair-votes',
@@ -29,7 +29,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: null, scenario: 'repair-no-vote' },
+    caught: { by: 'simulation', breaks: LOST, scenario: 'repair-no-vote' },
   },
   {
     name: 'repair-campaigns',
@@ -49,7 +49,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: "result === 'won' && lacksVote && term < 0",
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: null, scenario: 'repair-no-vote' },
+    caught: { by: 'simulation', breaks: LOST, scenario: 'repair-no-vote' },
   },
   {
     name: 'repair-ends-at-first-entry',
@@ -101,7 +101,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'const next = asTerm(Math.max(found.term, highest));',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term/ },
   },
   {
     name: 'repair-forgotten',
@@ -114,7 +114,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'repairFrom: null,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/, seed: 4 },
+    caught: { by: 'simulation', breaks: /^a repair begins in a new term|^term and vote are there/ },
   },
   {
     name: 'empty-disk-votes',
@@ -127,7 +127,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'incarnation !== -1;',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 14 },
+    caught: { by: 'simulation', breaks: LOST },
   },
   {
     name: 'empty-disk-asks-one',
@@ -167,7 +167,7 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'return asLogIndex(0);',
       },
     ],
-    caught: { by: 'simulation', breaks: LOST, seed: 15 },
+    caught: { by: 'simulation', breaks: LOST },
   },
   {
     name: 'one-witness-of-three',

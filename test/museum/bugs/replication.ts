@@ -16,7 +16,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /holds everything committed|^all commit the same|^a leader of a later term|agrees with what is committed/,
-      seed: null,
       scenario: 'figure-8',
     },
   },
@@ -34,7 +33,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
-      seed: 13,
     },
   },
   {
@@ -52,7 +50,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed|^a committed entry/,
-      seed: null,
       scenario: 'figure-7',
     },
   },
@@ -71,7 +68,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed|^a healed|^healed/,
-      seed: 2,
     },
   },
   {
@@ -104,7 +100,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|holds everything committed|^all commit the same|^terms/,
-      seed: 16,
     },
   },
   {
@@ -121,7 +116,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a read sees all|^a healed cluster|^healed nodes|^a cluster with one/,
-      seed: null,
       scenario: 'repair-remembered-match',
     },
   },
@@ -139,7 +133,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^a read sees all|^a leader of a later term|^a healed|^healed/,
-      seed: null,
       scenario: 'stale-acknowledgement',
     },
   },
@@ -157,7 +150,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only what is in the log is durable|^entries are on the disk|^what the disk/,
-      seed: null,
       scenario: 'aba-append-race',
     },
   },
@@ -172,7 +164,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /./, seed: 2 },
+    caught: { by: 'simulation', breaks: /./ },
   },
   {
     name: 'leader-counts-itself-early',
@@ -188,7 +180,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed/,
-      seed: null,
       scenario: 'heartbeat-before-disk',
     },
   },
@@ -212,7 +203,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^what is acknowledged|^what was ever committed/,
-      seed: 46,
       nodes: 1,
     },
   },
@@ -227,7 +217,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'void waitsForDisk;\n    outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^entries are on the disk/, seed: 23 },
+    caught: { by: 'simulation', breaks: /^entries are on the disk/ },
   },
   {
     name: 'acks-counted-per-round',
@@ -241,7 +231,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           '(this.#followers.get(id)?.heardAt === state.now ? (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)) : asLogIndex(0)),\n    );\n    if (reached',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/ },
   },
   {
     name: 'no-entry-of-its-own',
@@ -254,7 +244,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'void log;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 14 },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/ },
   },
   {
     name: 'match-index-falls',
@@ -267,14 +257,14 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.#matchIndex = matched;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/ },
   },
   {
     name: 'late-refusal-believed',
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, seed: 21 },
+    caught: { by: 'simulation', breaks: /^matchIndex </ },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -287,7 +277,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never decreases/, seed: 23 },
+    caught: { by: 'simulation', breaks: /^matchIndex never decreases/ },
   },
   {
     name: 'round-of-an-old-reign-answered',
@@ -341,7 +331,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           "if (this.#state === 'snapshot' || (this.#state === 'probe' && (hasIncreased || !this.#isProbeInFlight))) {\n      this.#state = 'replicate';",
       },
     ],
-    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/, seed: 9 },
+    caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes|^a cluster with one/ },
   },
   {
     name: 'slow-follower-stops-all',
@@ -355,7 +345,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           'const isBusy = (each: Progress): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/, seed: 6 },
+    caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/ },
   },
   {
     name: 'hung-disk-leads-on',
@@ -371,7 +361,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a cluster with one|^a leader that a majority hears|^a healed/,
-      seed: null,
       scenario: 'storage-stall',
     },
   },
@@ -400,7 +389,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 2 },
+    caught: { by: 'simulation', breaks: /^a read sees all/ },
   },
   {
     name: 'follower-read-before-applied',
@@ -413,7 +402,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'if (read.index >= 0 || appliedIndex > 0) read.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 18 },
+    caught: { by: 'simulation', breaks: /^a read sees all/ },
   },
   {
     name: 'question-asked-twice',
@@ -447,7 +436,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /^what was ever committed|^all commit the same|^the same applied|^a read sees|^a new leader holds|^entries are|^the leader agrees|^what was acknowledged/,
-      seed: 141,
     },
   },
 ];

@@ -25,7 +25,6 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
-      seed: 231,
     },
   },
   {
@@ -39,7 +38,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 34 },
+    caught: { by: 'simulation', breaks: OTHER_LOG },
   },
   {
     name: 'snapshot-boot-keeps-tail',
@@ -109,7 +108,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
       },
       { file: 'store/kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 1 },
+    caught: { by: 'simulation', breaks: OTHER_STATE },
   },
   {
     name: 'snapshot-torn-cut',
@@ -125,7 +124,6 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
-      seed: 3,
     },
   },
   {
@@ -185,7 +183,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const head = log.snapshotHead(log.commitIndex);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 18 },
+    caught: { by: 'simulation', breaks: OTHER_STATE },
   },
   {
     name: 'snapshot-key-as-value',
@@ -198,7 +196,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
       },
     ],
-    caught: { by: 'simulation', breaks: /the state does not match the snapshot/, seed: 4 },
+    caught: { by: 'simulation', breaks: /the state does not match the snapshot/ },
   },
   {
     name: 'snapshot-unchecked',
@@ -239,7 +237,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'runInSequence(steps, (error) => {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/ },
   },
   {
     name: 'interrupted-snapshot-waits',
@@ -287,7 +285,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
           'return isLogAtLeastAsUpToDate(other, this.lastIndex === this.#offset.index ? BEFORE_FIRST_LOG_ENTRY : this.last);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG, seed: 12 },
+    caught: { by: 'simulation', breaks: OTHER_LOG },
   },
   {
     name: 'snapshot-sessions-reordered',
@@ -300,6 +298,6 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE, seed: 57 },
+    caught: { by: 'simulation', breaks: OTHER_STATE },
   },
 ];

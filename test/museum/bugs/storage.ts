@@ -17,7 +17,6 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
-      seed: 1,
     },
   },
   {
@@ -31,7 +30,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/ },
   },
   {
     name: 'sync-retried',
@@ -47,7 +46,6 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
-      seed: 24,
     },
   },
   {
@@ -62,7 +60,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
           'if (isLast) return this.#cut(findEndOfNonZeroBytes(bytes));\n    if (batch <= durable)\n      return this.#failure',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are/ },
   },
   {
     name: 'vote-in-one-copy',
@@ -75,7 +73,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/, seed: 3 },
+    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/ },
   },
   {
     name: 'directory-not-synced',
@@ -88,7 +86,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/, seed: 24 },
+    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/ },
   },
   {
     name: 'two-processes-one-directory',
@@ -114,7 +112,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/, seed: 75 },
+    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/ },
   },
   {
     name: 'rename-error-ignored',
@@ -130,7 +128,6 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
-      seed: 196,
     },
   },
   {

@@ -13,7 +13,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: null, scenario: 'read-before-own-term' },
+    caught: { by: 'simulation', breaks: /^a read sees all/, scenario: 'read-before-own-term' },
   },
   {
     name: 'read-round-reused',
@@ -26,7 +26,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'return false;\n    if (this.#rounds.length === 0) this.#round += 1;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: null, scenario: 'read-rounds' },
+    caught: { by: 'simulation', breaks: /^a read sees all/, scenario: 'read-rounds' },
   },
   {
     name: 'read-asks-nobody',
@@ -39,7 +39,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'void confirmed;\n    this.#reads.confirm(own,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: null, scenario: 'read-rounds' },
+    caught: { by: 'simulation', breaks: /^a read sees all/, scenario: 'read-rounds' },
   },
   {
     name: 'lease-by-own-clock',
@@ -53,7 +53,7 @@ export const STORE_BUGS: readonly Bug[] = [
           'const { electionMs, now } = this.#state;\n    const heardAt = highestQuorumValue(membership.current, (peer) => (peer === id ? now : (peers.get(peer)?.heardAt ?? 0)));\n    this.#reads.confirm(now - heardAt < electionMs ? own : confirmed,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: null, scenario: 'check-quorum' },
+    caught: { by: 'simulation', breaks: /^a read sees all/, scenario: 'check-quorum' },
   },
   {
     name: 'read-answers-when-it-fails',
@@ -66,7 +66,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#takeRead(ticket)?.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, seed: 23 },
+    caught: { by: 'simulation', breaks: /^a read sees all/ },
   },
   {
     name: 'read-before-applied',
@@ -101,7 +101,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#index = commitHint;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^the same applied index|^a read|^the answer is|^a write comes after/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^the same applied index|^a read|^the answer is|^a write comes after/ },
   },
   {
     name: 'leader-taken-for-right',
@@ -126,7 +126,7 @@ export const STORE_BUGS: readonly Bug[] = [
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
     edits: [{ file: 'store/kv/session-table.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
-    caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 11 },
+    caught: { by: 'simulation', breaks: /^the answer is what the log says/ },
   },
   {
     name: 'session-aged-by-the-clock',
@@ -139,7 +139,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'session.usedAt = Math.round(performance.now() * 1_000);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^the same applied index/, seed: 1 },
+    caught: { by: 'simulation', breaks: /^the same applied index/ },
   },
   {
     name: 'replaced-is-refused',
@@ -155,7 +155,6 @@ export const STORE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what was definitely refused|^a write takes effect|linearizable/,
-      seed: null,
       scenario: 'replaced-proposals',
     },
   },
@@ -170,7 +169,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "this.#pendingReplies.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
     ],
-    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/, seed: 5 },
+    caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/ },
   },
   {
     name: 'timeout-is-refused',
@@ -202,6 +201,6 @@ export const STORE_BUGS: readonly Bug[] = [
           'if (sequence <= session.forgotten || (!session.replies.get(sequence) && [...session.replies.keys()].some((other) => other > sequence))) return EXPIRED;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^the answer is what the log says/, seed: 10 },
+    caught: { by: 'simulation', breaks: /^the answer is what the log says/ },
   },
 ];

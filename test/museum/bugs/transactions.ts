@@ -16,7 +16,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'for (const [id, { ttlMs }] of this.#options.leases()) this.#restartTime(id, asMillis(now - ttlMs));',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, seed: 1, transactions: true },
+    caught: { by: 'simulation', breaks: EARLY_END, transactions: true },
   },
   {
     name: 'keep-alive-by-a-deposed-leader',
@@ -29,7 +29,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, seed: 32, transactions: true },
+    caught: { by: 'simulation', breaks: EARLY_END, transactions: true },
   },
   {
     name: 'two-revisions-in-a-transaction',
@@ -47,7 +47,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 8, transactions: true },
+    caught: { by: 'simulation', breaks: OTHER_ANSWER, transactions: true },
   },
   {
     name: 'put-with-a-lease-that-ended',
@@ -60,6 +60,6 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'if (held === undefined) return this.#put({ ...put, lease: null });',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_ANSWER, seed: 3, transactions: true },
+    caught: { by: 'simulation', breaks: OTHER_ANSWER, transactions: true },
   },
 ];
