@@ -12,7 +12,7 @@ if (!existsSync(TSC)) {
 }
 rmSync(`${ROOT}dist`, { recursive: true, force: true });
 mkdirSync(`${ROOT}dist`);
-// The time of this file tells changed-files.ts which edits the build may have missed.
+// The time of this file tells the tests of the build which edits the build may have missed.
 writeFileSync(`${ROOT}dist/building`, '');
 // A failed build leaves no entry point, so the launcher and prepare.mjs do not take it for a whole one.
 process.on('exit', (code) => {

@@ -1,6 +1,7 @@
 /**
  * Writes the tarball of a built clone into the given folder, or else the current one. It has the files of `npm pack`, but no
- * scripts: npm warns about a `prepare` script when it installs a tarball.
+ * scripts: npm warns about a `prepare` script when it installs a tarball. It has no dependencies either, since the
+ * bundles contain them.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +11,9 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const destination = resolve(process.argv[2] ?? '.');
-const { scripts, devDependencies, allowScripts, ...manifest } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+const { scripts, dependencies, devDependencies, allowScripts, ...manifest } = JSON.parse(
+  readFileSync(join(ROOT, 'package.json'), 'utf8'),
+);
 
 const staging = mkdtempSync(join(tmpdir(), 'raftkv-pack-'));
 try {

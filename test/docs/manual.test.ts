@@ -132,11 +132,11 @@ it("takes the README's figures from the page on performance", () => {
   ).toEqual([]);
 });
 
-it('gives the reason for each bundled dependency in the README', () => {
+it('declares exactly the packages that the source imports, and gives the reason for each in the README', () => {
   const sources = globSync('src/**/*.{ts,tsx}', { cwd: ROOT }).map(read);
   const imported = sources.flatMap((text) =>
     found(text, /(?:from |^import |import\()'((?:@[\w.-]+\/)?\w[\w.-]*)(?:\/[^']*)?'/gm),
   );
-  expect(imported).toContain('ink');
+  expect(Object.keys(JSON.parse(read('package.json')).dependencies)).toEqual([...new Set(imported)].sort());
   expect([...new Set(imported)].filter((name) => !read('README.md').includes(`\`${name}\``))).toEqual([]);
 });

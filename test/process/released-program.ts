@@ -35,7 +35,12 @@ export function buildPreviousRelease(): Promise<string> {
 
 /** Packs a built folder into `out` as `npm run package` does, but faster. Returns the path of the tarball. */
 export function writeTarball(folder: string, out: string): string {
-  const { scripts: _, devDependencies: _dev, ...manifest } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const {
+    scripts: _,
+    dependencies: _bundled,
+    devDependencies: _dev,
+    ...manifest
+  } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const tarball = join(out, `raftkv-tui-${manifest.version}.tgz`);
   const staging = mkdtempSync(join(out, '.pack-'));
   for (const path of manifest.files.filter((each: string) => /^(bin|dist)\b/.test(each)))

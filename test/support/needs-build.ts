@@ -1,7 +1,7 @@
 /** For tests of the build itself, which cannot run the source. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, vi } from 'vitest';
-import { findChangedSinceBuild } from '../../build/changed-files.ts';
+import { findChangedSinceBuild } from './changed-files.ts';
 
 /** Makes the processes of this file's tests run the bundles. The tests fail if the source has changed since the build. */
 export function needsBuild(): void {
