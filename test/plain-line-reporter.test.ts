@@ -13,3 +13,21 @@ it('counts and names failed tests and failed hooks', () => {
     '1 passed, 2 failed',
   ]);
 });
+
+it('names the tests and suites that lack a program, and no other skipped test', () => {
+  const source = `
+    import { needs } from '${import.meta.dirname}/support/programs.ts';
+    const { PATH } = process.env;
+    process.env.PATH = '/nowhere';
+    const [model, etcd] = [needs('spin', 'cc'), needs('etcd')];
+    process.env.PATH = PATH;
+    describe('a model', () => { it.runIf(true)('holds', model, () => {}); it('passes', needs(), () => {}); });
+    describe('etcd', etcd, () => { it('starts', () => {}); it('stops', () => {}); });
+    it.skip('is slow', () => {});`;
+  expect(runVitest({ a: source })).toEqual([
+    'SKIPPED without spin, cc: a.test.js > a model > holds',
+    'SKIPPED without etcd: a.test.js > etcd',
+    expect.stringContaining('.ci/install-programs'),
+    '1 passed, 0 failed',
+  ]);
+});

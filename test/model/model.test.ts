@@ -1,14 +1,15 @@
 /** Spin visits every state of empty-disk.pml for small clusters, with all rules and without some of them. */
-import { execFile, spawnSync } from 'node:child_process';
+
+import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 
 const MODEL = join(import.meta.dirname, 'empty-disk.pml');
-const HAS_TOOLS = spawnSync('spin', ['-V']).status === 0 && spawnSync('cc', ['--version']).status === 0;
 
 /** Sets of nodes are bit masks. Node 0, the lowest bit, is the first leader. */
 const THREE = { NODES: 3, OLD: 0b111, MORTAL: 0b111, TERMS: 2, ENTRIES: 3, LOSSES: 1 };
@@ -42,7 +43,7 @@ async function verify(settings: Readonly<Record<string, number>>, flags: readonl
   }
 }
 
-describe.runIf(HAS_TOOLS)('the model of lost disks', { timeout: 300_000 }, () => {
+describe('the model of lost disks', { ...needs('spin', 'cc'), timeout: 300_000 }, () => {
   const names = Object.keys(CLUSTERS) as Cluster[];
   it.each(searchCases<Cluster>(names, ['two voters stay']))('has no violation when %s', async (name) => {
     const report = await verify(CLUSTERS[name], FOR_ALL_STATES[CLUSTERS[name].NODES] ?? []);

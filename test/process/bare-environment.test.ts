@@ -1,4 +1,5 @@
 /** The program as a container or a service runs it: with another user, mounted secrets, and no home folder. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { createTestHome } from '../../src/cli/testing/test-home.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { needs } from '../support/programs.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 
@@ -24,7 +26,7 @@ function temporaryFolder(): string {
 const AS_STRANGER = ['--map-user=54321', '--map-group=54321'];
 const canBeStranger = spawnSync('unshare', [...AS_STRANGER, 'true']).status === 0;
 
-it.runIf(canBeStranger).each(['--version', 'config'])('runs %s without a home folder', async (command) => {
+it.runIf(canBeStranger).each(['--version', 'config'])('runs %s without a home folder', needs('unshare'), async (command) => {
   const { HOME: _, XDG_CACHE_HOME: _cache, XDG_CONFIG_HOME: _config, ...env } = process.env;
   const { stdout, stderr } = await run('unshare', [...AS_STRANGER, process.execPath, PROGRAM, command], { env });
   expect({ hasOutput: stdout !== '', stderr }).toEqual({ hasOutput: true, stderr: '' });

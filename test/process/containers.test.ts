@@ -1,10 +1,12 @@
 /** The commands, mounts, users and probes that `init` writes for Compose and Kubernetes, through a killed leader and new secrets. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, vi } from 'vitest';
 import { needsBuild } from '../support/needs-build.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { type Container, Containers, ENTRYPOINT } from './containers.ts';
 import { DESK } from './network.ts';
@@ -13,8 +15,8 @@ import { CAN_SANDBOX } from './sandbox.ts';
 const OPERATOR = '1500:1500';
 const YAML_TO_JSON = `/usr/bin/python3 -c 'import json, sys, yaml; print(json.dumps(list(yaml.safe_load_all(sys.stdin))))'`;
 
-const canRun = (line: string): boolean =>
-  RUNS_FULL_SEARCHES && CAN_SANDBOX && spawnSync('sh', ['-c', `${line} && ${YAML_TO_JSON}`]).status === 0;
+const CAN_RUN = RUNS_FULL_SEARCHES && CAN_SANDBOX;
+const PROGRAMS = ['unshare', 'bwrap', 'ip', 'openssl', 'python3-yaml'];
 const sh = async (line: string, cwd?: string): Promise<string> =>
   (await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line], { cwd })).stdout;
 const untilSuccess = (attempt: () => Promise<unknown>): Promise<unknown> =>
@@ -37,7 +39,7 @@ function untilServed(site: Containers, id: string, port: number, dir: string): P
 needsBuild();
 vi.setConfig({ testTimeout: 240_000 });
 
-it.runIf(canRun('command -v docker-compose')).concurrent('runs the Compose file', async ({ onTestFinished }) => {
+it.runIf(CAN_RUN).concurrent('runs the Compose file', needs(...PROGRAMS, 'docker-compose'), async ({ onTestFinished }) => {
   const ids = ['n1', 'n2', 'n3'];
   const site = new Containers(ids);
   onTestFinished(() => site.close());
@@ -101,9 +103,10 @@ function project(dir: string, data: Readonly<Record<string, string>>, { defaultM
 
 /** Without a network, since some builds of kubectl first ask the user's own cluster for its version. */
 const KUBECTL = 'unshare --net kubectl';
-const hasKustomize = canRun(`${KUBECTL} version --client | grep "Kustomize Version: v[5-9]"`);
+const hasKustomize =
+  CAN_RUN && spawnSync('sh', ['-c', `${KUBECTL} version --client | grep "Kustomize Version: v[5-9]"`]).status === 0;
 
-it.runIf(hasKustomize).concurrent('runs the StatefulSet', async ({ onTestFinished }) => {
+it.runIf(hasKustomize).concurrent('runs the StatefulSet', needs(...PROGRAMS, 'kubectl'), async ({ onTestFinished }) => {
   const pods = ['kv-0', 'kv-1', 'kv-2', 'kv-3'];
   const site = new Containers(pods);
   onTestFinished(() => site.close());

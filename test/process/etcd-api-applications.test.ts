@@ -1,4 +1,5 @@
 /** What applications do with etcd runs on real etcd and on this store, directly and at a distance, and must end the same way. */
+
 import { spawn } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
@@ -9,8 +10,8 @@ import type { KeyValue } from '../../src/store/etcd-proto/generated/messages.ts'
 import { EtcdNodes } from '../store/net/etcd-api/nodes.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 import { EtcdWriters } from '../support/etcd-writers.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { openSlowRelay } from '../support/slow-relay.ts';
 import { until } from './in-home.ts';
@@ -203,7 +204,7 @@ async function rollingRestart(store: Store, restart: Restart): Promise<object> {
   };
 }
 
-describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, () => {
+describe('this store and etcd', needs('etcd'), () => {
   let etcd: Promise<EtcdMembers> | undefined;
   let nodes: Promise<EtcdNodes> | undefined;
   // The reference for a script without restarts is one member, since the answers of etcd do not depend on their number.

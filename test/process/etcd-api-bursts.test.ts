@@ -1,9 +1,10 @@
 /** A node refuses calls whose queue stands still for 5 s, so these tests need the machine to themselves. */
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { EtcdNodes } from '../store/net/etcd-api/nodes.ts';
 import { startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
 import { putInBurst } from '../support/etcd-writers.ts';
+import { needs } from '../support/programs.ts';
 import { openSlowRelay } from '../support/slow-relay.ts';
 
 const OK = new Set(['ok']);
@@ -16,7 +17,7 @@ async function sendBursts(direct: readonly string[], roundTripMs: number): Promi
   };
 }
 
-describe.skipIf(!isEtcdInstalled)(`this store and etcd${skippedWithoutEtcd}`, () => {
+describe('this store and etcd', needs('etcd'), () => {
   it.each([0, 100])('answer every call of a burst with %i ms more for a round trip', async (roundTripMs) => {
     const etcd = await startEtcdMembers();
     onTestFinished(etcd.close);

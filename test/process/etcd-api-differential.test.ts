@@ -1,4 +1,5 @@
 /** The same seeded calls go to real etcd and to each node in turn. ETCD_API_CALLS and ETCD_API_SEED choose a longer run. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
@@ -12,7 +13,7 @@ import { etcdEndpointsOf } from '../support/etcd-access.ts';
 import { EtcdGrpc, type EtcdStream } from '../support/etcd-grpc.ts';
 import { startEtcdMembers } from '../support/etcd-members.ts';
 import { EtcdRequests } from '../support/etcd-requests.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { ids, testCluster } from './in-home.ts';
@@ -174,33 +175,29 @@ async function eventsUpTo(stream: EtcdStream<'Watch'>, revision: number): Promis
   return events;
 }
 
-it.skipIf(!isEtcdInstalled)(
-  `answers ${CALLS} seeded calls as etcd does${skippedWithoutEtcd}`,
-  async () => {
-    const real = await startEtcdMembers();
-    onTestFinished(() => real.close());
-    const cluster = await embeddedCluster({ nodes: searchSize(3, 1), etcdApi: { noLogin: true }, electionMs: 5_000 });
-    const reference = new EtcdGrpc(real.endpoints[0] ?? '');
-    const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
-    onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
-    const comparison = new Comparison(reference, nodes);
-    for (let steps = 0; comparison.calls < CALLS; steps += 1) {
-      if (steps % CALLS_PER_NODE === 0) await comparison.changeNode();
-      await comparison.step();
-    }
-    await comparison.endWatches();
-    if ('ETCD_API_CALLS' in process.env) console.log(comparison.counts);
-    const rare = [
-      'events',
-      'Compact',
-      'LeaseRevoke',
-      'etcdserver: key not found',
-      'etcdserver: mvcc: required revision has been compacted',
-    ];
-    expect(Object.keys(comparison.counts)).toEqual(expect.arrayContaining(rare));
-  },
-  60_000 + 50 * CALLS,
-);
+it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60_000 + 50 * CALLS }, async () => {
+  const real = await startEtcdMembers();
+  onTestFinished(() => real.close());
+  const cluster = await embeddedCluster({ nodes: searchSize(3, 1), etcdApi: { noLogin: true }, electionMs: 5_000 });
+  const reference = new EtcdGrpc(real.endpoints[0] ?? '');
+  const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
+  onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
+  const comparison = new Comparison(reference, nodes);
+  for (let steps = 0; comparison.calls < CALLS; steps += 1) {
+    if (steps % CALLS_PER_NODE === 0) await comparison.changeNode();
+    await comparison.step();
+  }
+  await comparison.endWatches();
+  if ('ETCD_API_CALLS' in process.env) console.log(comparison.counts);
+  const rare = [
+    'events',
+    'Compact',
+    'LeaseRevoke',
+    'etcdserver: key not found',
+    'etcdserver: mvcc: required revision has been compacted',
+  ];
+  expect(Object.keys(comparison.counts)).toEqual(expect.arrayContaining(rare));
+});
 
 const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
 
@@ -233,8 +230,9 @@ async function connect(cluster: TestCluster) {
   };
 }
 
-it.runIf(isEtcdInstalled && RUNS_FULL_SEARCHES)(
-  `answers as etcd does on both sides of a partition, and after it${skippedWithoutEtcd}`,
+it.runIf(RUNS_FULL_SEARCHES)(
+  'answers as etcd does on both sides of a partition, and after it',
+  { ...needs('etcd'), timeout: 180_000 },
   async () => {
     // No election may interrupt the calls, even on a loaded machine.
     const options = { nodes: 3, etcdApi: 'no-login', electionMs: 3_000 } as const;
@@ -258,5 +256,4 @@ it.runIf(isEtcdInstalled && RUNS_FULL_SEARCHES)(
       expect(realData.map((data) => data['revision'])).toEqual(Array(3).fill(comparison.draw.revision));
     }
   },
-  180_000,
 );

@@ -2,6 +2,7 @@
  * One script of kills, pauses and whole restarts runs on real etcd and on this store, under watches, leases and locks of etcdctl.
  * Each step waits for a condition, and each write takes effect once, so both give the same events at the same revisions.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -12,7 +13,8 @@ import type { WatchResponse } from '../../src/store/etcd-proto/generated/message
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
-import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 import { testCluster, until } from './in-home.ts';
 
@@ -220,22 +222,18 @@ async function startOurs(): Promise<Subject> {
   return { dir: cluster.dir, endpoints, run: (line) => cluster.run(line) };
 }
 
-it.skipIf(!isEtcdInstalled)(
-  `keeps watches, leases and locks through failures as etcd does${skippedWithoutEtcd}`,
-  async () => {
-    // `npm test` relies on the results below, which full searches confirm on real etcd.
-    const subjects = [await startOurs(), ...(RUNS_FULL_SEARCHES ? [await startReal()] : [])];
-    const [ours, real] = await Promise.all(subjects.map((subject) => new Script(subject).run()));
-    if (RUNS_FULL_SEARCHES) expect(ours).toEqual(real);
-    expect(ours).toMatchObject({
-      programs: ['runs', 'runs', 'runs'],
-      lockHolders: [true, false],
-      oldReads: NODES.map(() => ['first']),
-      handover: 'the waiter has the lock',
-    });
-    expect(ours?.watches.map((each) => each.map(({ length }) => length))).toEqual(
-      NODES.map(() => [(LEADER_FAULTS.length + OUTAGES.length + 1) * WRITES_PER_STEP + 3, 1]),
-    );
-  },
-  240_000,
-);
+it('keeps watches, leases and locks through failures as etcd does', { ...needs('etcd'), timeout: 240_000 }, async () => {
+  // `npm test` relies on the results below, which full searches confirm on real etcd.
+  const subjects = [await startOurs(), ...(RUNS_FULL_SEARCHES ? [await startReal()] : [])];
+  const [ours, real] = await Promise.all(subjects.map((subject) => new Script(subject).run()));
+  if (RUNS_FULL_SEARCHES) expect(ours).toEqual(real);
+  expect(ours).toMatchObject({
+    programs: ['runs', 'runs', 'runs'],
+    lockHolders: [true, false],
+    oldReads: NODES.map(() => ['first']),
+    handover: 'the waiter has the lock',
+  });
+  expect(ours?.watches.map((each) => each.map(({ length }) => length))).toEqual(
+    NODES.map(() => [(LEADER_FAULTS.length + OUTAGES.length + 1) * WRITES_PER_STEP + 3, 1]),
+  );
+});

@@ -1,5 +1,6 @@
 /** Unchanged clients of etcd on the nodes of this store. */
-import { execFile, spawn, spawnSync } from 'node:child_process';
+
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { EtcdApiStatus } from '../../src/store/replica/status.ts';
 import { etcdEndpointsOf, etcdEnvOf } from '../support/etcd-access.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { type EmbeddedCluster, sharedEmbeddedCluster } from './embedded-cluster.ts';
 import { testCluster } from './in-home.ts';
@@ -20,7 +22,6 @@ import { runCommand } from './run-command.ts';
 
 const run = promisify(execFile);
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
-const hasEtcdctl = spawnSync('etcdctl', ['version']).status === 0;
 const shared = sharedEmbeddedCluster({ etcdApi: {} });
 
 /** Runs a script after the lines that `raftkv-tui env` prints. */
@@ -41,7 +42,7 @@ async function portsOf(cluster: EmbeddedCluster | TestCluster): Promise<readonly
   );
 }
 
-describe.skipIf(!hasEtcdctl)(`etcdctl${hasEtcdctl ? '' : ' (skipped: it is not on the PATH)'}`, () => {
+describe('etcdctl', needs('etcdctl'), () => {
   it('shares keys and leases with the commands of raftkv-tui, and continues after the leader is killed', async () => {
     const cluster = await shared();
     const written = `

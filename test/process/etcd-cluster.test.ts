@@ -1,4 +1,5 @@
 /** What operators of etcd meet: a database at its quota, a member that hangs, a member that dies under a watch. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { pause, poll } from '../../src/base/wait.ts';
@@ -6,7 +7,7 @@ import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 
 const PATIENCE_MS = 20_000;
 const NAMES = ['n1', 'n2', 'n3'];
@@ -15,7 +16,7 @@ const QUOTA_BYTES = 3 * 1_024 * 1_024;
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
   listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now() }).map(({ kind }) => kind);
 
-describe.skipIf(!isEtcdInstalled)(`a cluster of etcd that is known by its urls${skippedWithoutEtcd}`, () => {
+describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
   let etcd: EtcdMembers;
   let remote: ClusterDriver;
   const nodeOf = (id: NodeId) => remote.status().nodes.find((node) => node.id === id);

@@ -3,9 +3,10 @@ import { poll } from '../../src/base/wait.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type DriverUnderTest, describeDriverContract } from '../support/driver-contract.ts';
 import { startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd, startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { startEtcdUnderTest } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 
-describe.skipIf(!isEtcdInstalled)(`the driver of etcd${skippedWithoutEtcd}`, () => {
+describe('the driver of etcd', needs('etcd'), () => {
   describeDriverContract(() => startEtcdUnderTest(), {
     capabilities: [
       'process-faults',
@@ -40,15 +41,12 @@ async function openLikeKubeadm(): Promise<DriverUnderTest> {
   };
 }
 
-describe.skipIf(!isEtcdInstalled)(
-  `the driver of etcd with TLS, host names, one endpoint and no gateway${skippedWithoutEtcd}`,
-  () => {
-    describeDriverContract(openLikeKubeadm, {
-      capabilities: ['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'confirmed-changes', 'alarms'],
-      isWritable: true,
-      showsLog: false,
-      ids: HOSTS,
-      unknown: HOSTS.slice(1),
-    });
-  },
-);
+describe('the driver of etcd with TLS, host names, one endpoint and no gateway', needs('etcd'), () => {
+  describeDriverContract(openLikeKubeadm, {
+    capabilities: ['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'confirmed-changes', 'alarms'],
+    isWritable: true,
+    showsLog: false,
+    ids: HOSTS,
+    unknown: HOSTS.slice(1),
+  });
+});

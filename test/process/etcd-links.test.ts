@@ -1,4 +1,5 @@
 /** Link faults on real members of etcd, and the life of the proxy that applies them. */
+
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -11,7 +12,7 @@ import { commandLineOf, listProcesses } from '../../src/ops/cluster/processes/pr
 import { killNode, spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { syncProxy } from '../../src/ops/cluster/proxy/proxy-control.ts';
 import { parseRaftPage } from '../../src/ops/etcd/raft-page.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ids, sharedCluster, testCluster, until } from './in-home.ts';
 
@@ -58,7 +59,7 @@ async function activeProxyOf({ dir }: TestCluster): Promise<number> {
   return JSON.parse(await readFile(clusterFilePaths.proxy(dir), 'utf8')).pid;
 }
 
-describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, () => {
+describe('link faults on etcd', needs('etcd'), () => {
   const shared = sharedCluster({ engine: 'etcd', electionMs: RUNS_FULL_SEARCHES ? 2_000 : 1_000, snapshotEntries: 1_000 });
 
   it('replace an isolated leader, which catches up after the heal', async () => {
@@ -208,7 +209,7 @@ describe.skipIf(!isEtcdInstalled)(`link faults on etcd${skippedWithoutEtcd}`, ()
   });
 });
 
-describe.skipIf(!isEtcdInstalled)(`the proxy of etcd${skippedWithoutEtcd}`, () => {
+describe('the proxy of etcd', needs('etcd'), () => {
   const startOne = (): Promise<TestCluster> => testCluster({ engine: 'etcd', nodes: 1 });
 
   it('ends with a stop, returns with a start, and ends when the members are killed from outside', async () => {
@@ -259,7 +260,7 @@ describe.skipIf(!isEtcdInstalled)(`the proxy of etcd${skippedWithoutEtcd}`, () =
   });
 });
 
-describe.runIf(isEtcdInstalled && RUNS_FULL_SEARCHES)('member changes on local etcd', () => {
+describe.runIf(RUNS_FULL_SEARCHES)('member changes on local etcd', needs('etcd'), () => {
   it('say how to add a member, and how to remove it before it has started', async () => {
     const cluster = await testCluster({ engine: 'etcd', nodes: 1 });
     const refusal = await cluster.run('member add').then(() => '', String);

@@ -1,4 +1,5 @@
 /** The commands on etcd as operators run it, checked against etcdctl. */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +11,7 @@ import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { until } from './in-home.ts';
@@ -61,7 +62,7 @@ async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
     await etcd.etcdctl(...line.split(' '));
 }
 
-describe.skipIf(!isEtcdInstalled)(`etcd${skippedWithoutEtcd}`, () => {
+describe('etcd', needs('etcd'), () => {
   it.each(searchSample(['gRPC', 'HTTP'] as const, 2))('serves the store commands on a port with %s only', async (protocol) => {
     const etcd = await etcdWith();
     const port = await portServingOnly(protocol, etcd.urls[0] ?? '');

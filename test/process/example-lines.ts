@@ -2,16 +2,17 @@
  * Runs the examples that show no output: those of `--help`, and the `sh` blocks of the manual. Such a line must succeed. The tables
  * below say which lines cannot run in a test, which keep running, and which are changed.
  */
-import { spawnSync } from 'node:child_process';
+
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isInstalled } from '../support/programs.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { until } from './in-home.ts';
 import type { Shell } from './run-examples.ts';
 
 type Table<T> = readonly (readonly [pattern: RegExp, value: T])[];
 
-export const HAS_ETCD = ['etcd', 'etcdctl'].every((program) => spawnSync(program, ['--help']).error === undefined);
+const HAS_ETCD = ['etcd', 'etcdctl'].every(isInstalled);
 
 /** The lines that never run here, with the reason. A pattern for this program matches one line only. */
 export const NOT_RUN: Table<string> = [

@@ -1,22 +1,22 @@
 /** `raftkv-tui explore` with a program in Python that uses Debian's etcd client, and the examples of `explore`. */
+
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { runCommand } from './run-command.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** Debian's packages are installed for this interpreter. */
 const PYTHON = '/usr/bin/python3';
-const hasClient =
-  spawnSync(PYTHON, ['-c', "from importlib.util import find_spec; exit(find_spec('etcd3') is None)"]).status === 0;
 
 async function explore(...args: string[]): Promise<{ readonly status: number; readonly json: unknown }> {
   const { exit, out } = await runCommand(['explore', '--json', ...args], {});
   return { status: exit, json: JSON.parse(out) };
 }
 
-it.runIf(hasClient)('finds the lost reply that makes a Python program count twice', { timeout: 180_000 }, async () => {
+it('finds the lost reply that makes a Python program count twice', { ...needs('python3-etcd3'), timeout: 180_000 }, async () => {
   expect(await explore('--', PYTHON, join(ROOT, 'examples/explore-counter.py'))).toMatchObject({
     status: 5,
     json: {

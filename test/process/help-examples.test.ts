@@ -2,14 +2,16 @@
  * The examples of every `--help` succeed in a real shell, and so do the lines of the manual that are not part of a guide's sequence.
  * example-scenes.ts prepares what they need, and example-lines.ts lists the few that cannot run here.
  */
+
 import { expect, it } from 'vitest';
 import { argvExamples } from '../../src/cli/program.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { parseExamples, splitAtShellBlocks } from '../docs/examples.ts';
 import { GUIDE_PAGES, MANUAL_PAGES, OPERATOR_PAGES, ROOT, readPage } from '../docs/pages.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { canRun, HAS_ETCD, isListed, NOT_RUN, PAGES_NOT_RUN, tryLine } from './example-lines.ts';
+import { canRun, isListed, NOT_RUN, PAGES_NOT_RUN, tryLine } from './example-lines.ts';
 import { SCENES, type Step } from './example-scenes.ts';
 import { freshHome } from './in-home.ts';
 import { openShell, prepareFolder, type Shell } from './run-examples.ts';
@@ -65,16 +67,20 @@ async function prepare(shell: Shell, code: string | undefined): Promise<void> {
 
 for (const { name, needsEtcd, isCostly, steps } of SCENES) {
   const isWanted = RUNS_ALL_EXAMPLES || (RUNS_FULL_SEARCHES && isCostly !== true);
-  it.runIf(isWanted && (HAS_ETCD || needsEtcd !== true))(`runs the examples for ${name}`, { timeout: 900_000 }, async () => {
-    const shell = openShell(await prepareFolder(home.path));
-    const ports = (await findFreePorts(9)).map((port, at) => `PORT${at + 1}=${port}`);
-    await prepare(shell, `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`);
-    for (const step of steps) {
-      await prepare(shell, step.before);
-      for (const line of LINES_BY_STEP.get(step)?.filter(canRun) ?? []) {
-        await prepare(shell, step.beforeEach);
-        expect.soft(await tryLine(shell, line)).toBeNull();
+  it.runIf(isWanted)(
+    `runs the examples for ${name}`,
+    { ...(needsEtcd && needs('etcd', 'etcdctl')), timeout: 900_000 },
+    async () => {
+      const shell = openShell(await prepareFolder(home.path));
+      const ports = (await findFreePorts(9)).map((port, at) => `PORT${at + 1}=${port}`);
+      await prepare(shell, `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`);
+      for (const step of steps) {
+        await prepare(shell, step.before);
+        for (const line of LINES_BY_STEP.get(step)?.filter(canRun) ?? []) {
+          await prepare(shell, step.beforeEach);
+          expect.soft(await tryLine(shell, line)).toBeNull();
+        }
       }
-    }
-  });
+    },
+  );
 }

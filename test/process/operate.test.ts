@@ -1,7 +1,9 @@
 /** The pages of docs/operate, followed in order on several hosts by an operator who is not root. */
+
 import { it, onTestFinished } from 'vitest';
 import { OPERATOR_PAGES, ROOT } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
+import { needs } from '../support/programs.ts';
 import { Hosts } from './hosts.ts';
 import { freshHome } from './in-home.ts';
 import { DESK } from './network.ts';
@@ -14,6 +16,7 @@ needsBuild();
 
 it.runIf(CAN_SANDBOX && canBuildRelease(PREVIOUS_RELEASE))(
   'deploys, secures, upgrades, downgrades, repairs and restores a cluster as the manual says',
+  { ...needs('unshare', 'bwrap', 'ip', 'curl', 'openssl'), timeout: 900_000 },
   async () => {
     const hosts = new Hosts(['host1', 'host2', 'host3', 'host4']);
     onTestFinished(() => hosts.close());
@@ -23,5 +26,4 @@ it.runIf(CAN_SANDBOX && canBuildRelease(PREVIOUS_RELEASE))(
     for (const tarball of [current, previous]) hosts.giveToOperator(tarball);
     await followPages(OPERATOR_PAGES, hosts.shell);
   },
-  900_000,
 );

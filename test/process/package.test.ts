@@ -1,4 +1,5 @@
 /** The packed project, installed in an empty folder without a network, does there what the README says. */
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -9,8 +10,8 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { isEtcdInstalled } from '../support/etcd-under-test.ts';
 import { needsBuild } from '../support/needs-build.ts';
+import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { packInto } from './packed-tarball.ts';
 import { runCommand } from './run-command.ts';
@@ -154,13 +155,11 @@ describe('the examples, copied out of the installed package', () => {
     expect(await node('--test', '--test-reporter', 'tap', 'lost-reply.test.mjs')).toContain('# pass 2');
   });
 
-  it.runIf(RUNS_FULL_SEARCHES).each(['raftkv', ...(isEtcdInstalled ? ['etcd'] : [])])(
-    'pass one test on the engine %s',
-    async (ENGINE) => {
+  for (const [ENGINE, options] of Object.entries({ raftkv: {}, etcd: needs('etcd') }))
+    it.runIf(RUNS_FULL_SEARCHES)(`pass one test on the engine ${ENGINE}`, options, async () => {
       const args = ['--test', '--test-reporter', 'tap', 'either-engine.test.mjs'];
       expect((await run(process.execPath, args, { cwd: folder, env: { ...env(), ENGINE } })).stdout).toContain('# pass 1');
-    },
-  );
+    });
 });
 
 describe('on a Node that is too old', () => {

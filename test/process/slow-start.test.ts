@@ -1,10 +1,11 @@
 /** A process belongs to its node before it has locked the data, and etcd never takes that lock. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import { findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { inspectOsProcess } from '../../src/ops/cluster/processes/process-table.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/ops/etcd/local-etcd.ts';
-import { isEtcdInstalled } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { searchSize } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 
@@ -29,6 +30,6 @@ it('starts and stops nodes that load slowly', async () => {
   await expectStartAndStop({ home: home.path, count: searchSize(3, 1) });
 });
 
-it.runIf(isEtcdInstalled)('starts and stops etcd', () =>
+it('starts and stops etcd', needs('etcd'), () =>
   expectStartAndStop({ home: home.path, count: 1, engine: LOCAL_ETCD_CLUSTER_ENGINE }),
 );

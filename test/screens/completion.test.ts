@@ -1,5 +1,5 @@
 /** The completion scripts in real shells on a pseudo-terminal. A shell that is not installed is skipped. */
-import { spawnSync } from 'node:child_process';
+
 import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { it, onTestFinished } from 'vitest';
 import { createStoppedClusters } from '../cli/completion-home.ts';
 import { cli } from '../cli/fake-io.ts';
 import { ROOT } from '../docs/pages.ts';
+import { needs } from '../support/programs.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { searchCases } from '../support/search-size.ts';
 
@@ -20,7 +21,7 @@ const STEPS = [
 
 for (const command of SHELLS) {
   const [shell = ''] = command.split(' ');
-  it.runIf(spawnSync(shell, ['--version']).status === 0)(`completes a cluster, a node and a file in ${shell}`, async () => {
+  it(`completes a cluster, a node and a file in ${shell}`, shell === 'bash' ? {} : needs(shell), async () => {
     const home = await mkdtemp(join(tmpdir(), 'raftkv-completion-'));
     await createStoppedClusters(home);
     await symlink(join(ROOT, 'bin/raftkv-tui.js'), join(home, 'raftkv-tui'));

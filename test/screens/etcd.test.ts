@@ -1,14 +1,15 @@
 /** Changes of a real member of etcd from a real terminal: each is shown first, and runs only after a yes. */
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
 import { type EtcdMembers, startEtcdMembers } from '../support/etcd-members.ts';
-import { isEtcdInstalled, skippedWithoutEtcd } from '../support/etcd-under-test.ts';
+import { needs } from '../support/programs.ts';
 import { answer, PtyScreen } from '../support/pty-screen.ts';
 
 const has = (part: string) => (text: string) => text.replace(/[\s│]+/g, ' ').includes(part);
 
-describe.skipIf(!isEtcdInstalled)(`a change of etcd${skippedWithoutEtcd}`, () => {
+describe('a change of etcd', needs('etcd'), () => {
   let etcd: EtcdMembers;
   let driver: ClusterDriver;
   const stored = async (key: string) => (await driver.kv.get(key)).kv?.value;

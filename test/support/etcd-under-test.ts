@@ -1,5 +1,3 @@
-/** Real members of etcd on this machine, where it is installed. */
-import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,11 +6,6 @@ import type { StartClusterOptions } from '../../src/ops/cluster/launch/launch.ts
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE, openLocalEtcdCluster } from '../../src/ops/etcd/local-etcd.ts';
 import type { DriverUnderTest } from './driver-contract.ts';
-
-export const isEtcdInstalled: boolean = spawnSync('etcd', ['--version'], { stdio: 'ignore' }).status === 0;
-
-/** For the name of a suite, so that its report says why it was skipped. */
-export const skippedWithoutEtcd: string = isEtcdInstalled ? '' : ' (skipped: there is no etcd on the PATH)';
 
 export async function startEtcdUnderTest(
   options: Partial<StartClusterOptions> = {},

@@ -1,6 +1,9 @@
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestModule, TestSuite } from 'vitest/node';
 
-/** Ends a run with the plain lines that continuous integration reads: `FAILED …` for each failure, then `N passed, N failed`. */
+/**
+ * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or suite that lacks a program,
+ * `FAILED …` for each failure, then `N passed, N failed`.
+ */
 export default class PlainLineReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly { readonly message: string }[]): void {
     let passed = 0;
@@ -16,7 +19,17 @@ export default class PlainLineReporter implements Reporter {
         if (state === 'failed') failures.push(`${file} > ${test.fullName}: ${errors[0]?.message}`);
       }
     }
+    const skipped = modules.flatMap(describeSkipped);
+    if (skipped.length > 0) skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
-    process.stdout.write(`\n${lines.join('')}${passed} passed, ${failures.length} failed\n`);
+    process.stdout.write(`\n${[...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`);
   }
+}
+
+function describeSkipped(parent: TestModule | TestSuite): string[] {
+  return parent.children.array().flatMap((child) => {
+    const { missingPrograms } = child.meta();
+    if (missingPrograms === undefined) return child.type === 'suite' ? describeSkipped(child) : [];
+    return `SKIPPED without ${missingPrograms.join(', ')}: ${child.module.relativeModuleId} > ${child.fullName}\n`;
+  });
 }

@@ -1,4 +1,5 @@
 /** Feeds the pages that a node really prints to promtool: each alert must fire for its trouble, and none for a healthy node. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +11,9 @@ import { LazyMetrics } from '../../../src/store/node/lazy-metrics.ts';
 import { NodeMetrics } from '../../../src/store/node/metrics.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../support/fake-picture.ts';
+import { needs } from '../../support/programs.ts';
 
 const RULES = resolve(import.meta.dirname, '../../../monitoring/alerts.yml');
-const HAS_PROMTOOL = spawnSync('promtool', ['--version']).status === 0;
 const DAY_MS = 86_400_000;
 const n2 = asNodeId('n2');
 
@@ -71,7 +72,7 @@ it('has a case for each alert', () => {
   expect(Object.keys(CASES).join(' ').trim().split(' ').sort()).toEqual(alerts.sort());
 });
 
-it.skipIf(!HAS_PROMTOOL)('fires exactly the alerts of each trouble', async () => {
+it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-alerts-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const tests = Object.entries(CASES).map(async ([alerts, each]) => ({

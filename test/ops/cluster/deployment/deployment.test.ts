@@ -1,4 +1,5 @@
 /** What `init` writes for each platform, and how updates of the folder keep it current. Real nodes run it in test/process. */
+
 import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { planFolderUpdate } from '../../../../src/ops/cluster/files/folder-update.ts';
 import { readConnectionConfig } from '../../../../src/ops/cluster/files/operator-folder.ts';
 import { runCommand } from '../../../process/run-command.ts';
+import { needs } from '../../../support/programs.ts';
 
 let root = '';
 const at = (path: string): string => join(root, 'kv', path);
@@ -61,7 +63,7 @@ it("gives a new member a unit and the service's data folder, and keeps an edited
   expect(JSON.parse(text('n2/node.json')).dataDir).toBe('/var/lib/raftkv/data');
 });
 
-it.runIf(spawnSync('systemd-analyze', ['--version']).status === 0)('writes a unit that systemd accepts', async () => {
+it('writes a unit that systemd accepts', needs('systemd-analyze'), async () => {
   await init('--for systemd --node n1=host1:7000');
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', at('n1/raftkv.service')], { encoding: 'utf8' });
   // It also reports on the machine's own units.

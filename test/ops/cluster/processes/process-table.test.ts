@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { listProcesses, listProcessesWithPs } from '../../../../src/ops/cluster/processes/process-table.ts';
+import { needs } from '../../../support/programs.ts';
 
-it.skipIf(spawnSync('ps').error !== undefined)('lists a process with its parent and start, also without /proc', async () => {
+it('lists a process with its parent and start, also without /proc', needs('ps'), async () => {
   for (const all of [await listProcesses(), await listProcessesWithPs()]) {
     const self = all.find(({ pid }) => pid === process.pid);
     expect(self?.parent).toBe(process.ppid);
