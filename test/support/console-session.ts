@@ -2,6 +2,7 @@
 
 import { KvClient } from '../../src/client/kv-client.ts';
 import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
+import { NO_PARTS } from '../../src/console/frame/parts.ts';
 import { Store } from '../../src/console/frame/store.ts';
 import type { EditorOutcome, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
@@ -45,7 +46,7 @@ export class ConsoleSession {
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
     this.#console = new Store(
       start,
-      () => ({ lines: [], cursor: null }),
+      () => NO_PARTS,
       (effect) => effects.carryOut(effect),
     );
   }

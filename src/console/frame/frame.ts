@@ -1,4 +1,4 @@
-/** Draws the whole screen: exactly as many rows as the terminal has, none wider than it is. */
+/** Draws the rows of each part of the screen. No row is wider than the terminal. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';
@@ -11,6 +11,7 @@ import { framePanel } from '../widgets/box.ts';
 import { drawHistoryPanels, TIMELINE_ROWS } from '../widgets/history-panels.ts';
 import { renderFooter } from './footer.ts';
 import { renderHeader } from './header.ts';
+import { mapParts, NO_PARTS, PART_NAMES, type Parts } from './parts.ts';
 import { renderStatusLine } from './status-line.ts';
 import { renderTabs } from './tabs.ts';
 import { withFreshNodes } from './virtual-time.ts';
@@ -18,24 +19,30 @@ import { withFreshNodes } from './virtual-time.ts';
 const VIEW_STEP_ROWS = 3;
 
 /** At a past moment, all ages are relative to that moment. */
-export function renderFrame(live: State, glyphs: Glyphs): Drawing {
+export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
   const { moment } = live;
   const state = moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
   const { columns, rows } = state.size;
-  if (sizeClass(state.size) === 'tiny') return renderTooSmall(state, glyphs);
+  if (sizeClass(state.size) === 'tiny') return { ...NO_PARTS, body: renderTooSmall(state, glyphs) };
   const docks = renderDocks(state, glyphs);
   const body = renderBody(docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } }, glyphs);
   const status = renderStatusLine(state, columns, glyphs, live.wall);
-  const all = [
-    renderHeader(state, columns, glyphs),
-    renderTabs(state, columns, glyphs),
-    ...body.rows,
-    ...docks,
-    status.row,
-    renderFooter(state, columns, glyphs),
-  ];
   const cursor = status.x === null ? body.cursor && { x: body.cursor.x, y: body.cursor.y + 2 } : { x: status.x, y: rows - 2 };
-  return { rows: fitRows(all, rows).map((row) => truncateRow(row, columns, glyphs.ellipsis)), cursor };
+  const parts = {
+    header: [renderHeader(state, columns, glyphs)],
+    tabs: [renderTabs(state, columns, glyphs)],
+    body: body.rows,
+    docks,
+    footer: [status.row, renderFooter(state, columns, glyphs)],
+    cursor,
+  };
+  return mapParts(parts, (lines) => lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)));
+}
+
+/** All rows of the screen in one list, in which a click finds its target. */
+export function renderFrame(state: State, glyphs: Glyphs): Drawing {
+  const parts = renderParts(state, glyphs);
+  return { rows: PART_NAMES.flatMap((name) => parts[name]), cursor: parts.cursor };
 }
 
 /** The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the view. */
@@ -71,10 +78,10 @@ function measureView(state: State, rows: readonly Row[], height: number): number
   return isLarge && state.debug === null && height - used >= TIMELINE_ROWS ? used : height;
 }
 
-function renderTooSmall(state: State, glyphs: Glyphs): Drawing {
+function renderTooSmall(state: State, glyphs: Glyphs): readonly Row[] {
   const { columns, rows } = state.size;
   const size = `${MIN_SIZE.columns}x${MIN_SIZE.rows} needed, have ${columns}x${rows}; q quits`;
   const text = (state.overlay && overlayOf(state)?.tinyText?.(state.overlay)) ?? state.flash?.text ?? size;
   const lines = wrapTextByWord(escapeForTerminal(text), columns, glyphs.ellipsis).map((line) => textRow(line));
-  return { rows: fitRows(lines, rows), cursor: null };
+  return fitRows(lines, rows);
 }

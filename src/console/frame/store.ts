@@ -1,12 +1,11 @@
 /** Holds the console's state, runs the reducer, and notifies the renderer only if the screen changes. */
 import type { Effect, Message } from '../state/messages.ts';
 import type { State } from '../state/state.ts';
+import { mapParts, PART_NAMES, type Parts } from './parts.ts';
 import { update } from './update.ts';
 
-export interface Screen {
-  readonly lines: readonly string[];
-  readonly cursor: { readonly x: number; readonly y: number } | null;
-}
+/** An unchanged part keeps its array, so that React does not render it again. */
+export type Screen = Parts<string>;
 
 export class Store {
   #state: State;
@@ -51,18 +50,16 @@ export class Store {
   readonly screen = (): Screen => this.#screen;
 
   #refresh(): void {
-    const next = this.#draw(this.#state);
-    if (isSame(next, this.#screen)) return;
+    const before = this.#screen;
+    const next = mapParts(this.#draw(this.#state), (lines, name) => (areEqual(lines, before[name]) ? before[name] : lines));
+    if (isSame(next, before)) return;
     this.#screen = next;
     for (const listener of this.#listeners) listener();
   }
 }
 
-function isSame(a: Screen, b: Screen): boolean {
-  return (
-    a.cursor?.x === b.cursor?.x &&
-    a.cursor?.y === b.cursor?.y &&
-    a.lines.length === b.lines.length &&
-    a.lines.every((line, i) => line === b.lines[i])
-  );
-}
+const areEqual = (a: readonly string[], b: readonly string[]): boolean =>
+  a.length === b.length && a.every((line, i) => line === b[i]);
+
+const isSame = (a: Screen, b: Screen): boolean =>
+  a.cursor?.x === b.cursor?.x && a.cursor?.y === b.cursor?.y && PART_NAMES.every((name) => a[name] === b[name]);

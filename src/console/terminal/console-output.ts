@@ -5,7 +5,6 @@
 import { Writable } from 'node:stream';
 import stringWidth from 'string-width';
 import { isSingleWidthText, splitByWidthCertainty } from '../../base/text/cell-width.ts';
-import { removeMarks } from './row-marks.ts';
 
 export type TerminalOutput = NodeJS.WritableStream & {
   readonly isTTY?: boolean;
@@ -52,7 +51,7 @@ export class ConsoleOutput extends Writable {
   }
 
   override _write(chunk: string | Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    const text = placeUncertainText(removeMarks(String(chunk)));
+    const text = placeUncertainText(String(chunk));
     // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are reported as written at
     // once, because an exiting process cannot wait.
     if (text === '') this.#terminal.write(text, () => done());

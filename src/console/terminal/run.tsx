@@ -14,13 +14,15 @@ import type { Size } from '../drawing/layout.ts';
 import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
 import { EffectRunner } from '../frame/effect-runner.ts';
 import { frameIntervalMs, SYSTEM_TIMERS, startFeed } from '../frame/feed.ts';
-import { renderFrame } from '../frame/frame.ts';
+import { renderParts } from '../frame/frame.ts';
+import { mapParts } from '../frame/parts.ts';
 import { createState } from '../frame/registry.ts';
 import { type Screen, Store } from '../frame/store.ts';
 import { PANES } from '../panes/all.ts';
 import type { EditorOutcome } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { RecordingNavigator } from '../state/recording-navigator.ts';
+import type { State } from '../state/state.ts';
 import { ConsoleApp, type MountedConsoleApp } from './app.tsx';
 import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './background.ts';
 import { ConsoleInput, discardInput, type TerminalInputStream } from './console-input.ts';
@@ -95,12 +97,12 @@ class Session {
     const history = new LineHistory(options.historyFile);
     this.#effects = this.#createEffectRunner(history);
     const glyphs = options.ascii ? ASCII_GLYPHS : UTF8_GLYPHS;
-    const draw = (state: Parameters<typeof renderFrame>[0]): Screen => {
+    const draw = (state: State): Screen => {
       const from = performance.now();
-      const { rows, cursor } = renderFrame(state, glyphs);
-      const lines = rows.map((row) => toAnsi(row, selectTheme(state.theme, options.noColor, this.#background)));
+      const theme = selectTheme(state.theme, options.noColor, this.#background);
+      const screen = mapParts(renderParts(state, glyphs), (rows) => rows.map((row) => toAnsi(row, theme)));
       this.#drawCostMs += (performance.now() - from - this.#drawCostMs) / 8;
-      return { lines, cursor };
+      return screen;
     };
     const start = createState(PANES, {
       size: { columns: stdout.columns, rows: stdout.rows },

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asRevision, asTerm } from '../../../src/base/brand.ts';
 import { frameIntervalMs, startFeed } from '../../../src/console/frame/feed.ts';
+import { NO_PARTS } from '../../../src/console/frame/parts.ts';
 import { type Screen, Store } from '../../../src/console/frame/store.ts';
 import type { Task } from '../../../src/console/state/messages.ts';
 import type { Timers } from '../../../src/console/state/pane.ts';
@@ -51,7 +52,7 @@ function bench(status = fakeClusterStatus(3)) {
     drawn += 1;
     if (state.status !== status) statuses += 1;
     const shown = [state.status.term, state.status.nodes[0]?.status?.commitIndex, state.events.items.length, state.flash];
-    return { lines: [JSON.stringify(shown)], cursor: null };
+    return { ...NO_PARTS, body: [JSON.stringify(shown)], cursor: null };
   };
   const tasks: Task[] = [];
   const store = new Store(consoleState(undefined, status), draw, (effect) => effect.type === 'task' && tasks.push(effect));
@@ -169,7 +170,7 @@ describe('the feed', () => {
     framesIn(4);
     expect(framesIn(9)).toBe(10);
     clockwork.pass(1_600);
-    expect(store.screen().lines[0]).toContain(String(index));
+    expect(store.screen().body[0]).toContain(String(index));
   });
 
   it('limits its queue and counts what it drops', () => {
