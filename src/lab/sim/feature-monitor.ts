@@ -3,10 +3,16 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
 import { FEATURES_FILE } from '../../store/node/data/features-file.ts';
-import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
+import {
+  BATCH_FEATURE,
+  ETCD_RAFT_FEATURE,
+  HISTORY_FEATURE,
+  SUPPORTED_RAFT_FEATURES,
+  TRANSACTIONS_RAFT_FEATURE,
+  WIDE_RAFT_FEATURE,
+} from '../../store/raft/members/features.ts';
 import type { MemberHello, RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
-import { BATCH_FEATURE, HISTORY_FEATURE, REPLICA_FEATURES } from '../../store/replica/features.ts';
 import type { SimDisk } from './machine/disk.ts';
 
 export class FeatureMonitor {
@@ -78,4 +84,4 @@ export class FeatureMonitor {
   }
 }
 
-const isCurrent = (features: readonly string[]): boolean => features.length === REPLICA_FEATURES.length;
+const isCurrent = (features: readonly string[]): boolean => features.length === SUPPORTED_RAFT_FEATURES.length;

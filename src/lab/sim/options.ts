@@ -4,8 +4,12 @@ import { asNodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
-import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../../store/raft/members/features.ts';
-import { BATCH_FEATURE } from '../../store/replica/features.ts';
+import {
+  BATCH_FEATURE,
+  ETCD_RAFT_FEATURE,
+  TRANSACTIONS_RAFT_FEATURE,
+  WIDE_RAFT_FEATURE,
+} from '../../store/raft/members/features.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';

@@ -1,8 +1,7 @@
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { isBatch } from '../kv/batch-text.ts';
-import type { KnownFeatures } from '../raft/members/features.ts';
+import { BATCH_FEATURE, type KnownFeatures } from '../raft/members/features.ts';
 import type { RaftCoreInput, RaftMessage } from '../raft/messages.ts';
-import { BATCH_FEATURE } from './features.ts';
 
 export interface BatchGateOptions {
   readonly knownFeatures: () => KnownFeatures;

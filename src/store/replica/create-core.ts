@@ -1,22 +1,20 @@
 import { defined } from '../../base/defined.ts';
 import { RaftCore } from '../raft/core.ts';
-import { REPLICA_FEATURES } from './features.ts';
 import type { ReplicaOptions } from './options.ts';
 import { originOf } from './origin.ts';
 import { trimLogToSnapshot } from './snapshotter.ts';
 
 /** The core's log keeps only some entries from before the newest snapshot. */
 export function createReplicaRaftCore(options: ReplicaOptions): RaftCore {
-  const { id, configuration, random, heartbeatMs, electionMs, recovered, features = REPLICA_FEATURES } = options;
-  const { leaseMs, limits, incarnation, version, knownFeatures, isNewCluster } = options;
+  const { id, configuration, random, heartbeatMs, electionMs, recovered } = options;
+  const { leaseMs, limits, incarnation, version, features, knownFeatures, isNewCluster } = options;
   return new RaftCore({
     id,
     configuration,
     random,
     heartbeatMs,
     electionMs,
-    features,
-    ...defined({ leaseMs, limits, incarnation, version, knownFeatures, isNewCluster }),
+    ...defined({ leaseMs, limits, incarnation, version, features, knownFeatures, isNewCluster }),
     hardState: recovered.hardState,
     snapshot: recovered.snapshot?.snapshot ?? null,
     ...trimLogToSnapshot(recovered, options.snapshotPolicy),

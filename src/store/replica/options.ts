@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { SessionRequestId } from '../kv/commands.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/session-table.ts';
-import type { KnownFeatures } from '../raft/members/features.ts';
+import type { Feature, KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { RaftCoreOptions } from '../raft/options.ts';
 import type { Halt } from './halt.ts';
@@ -66,12 +66,8 @@ export interface ReplicaOptions extends CoreOptions {
 export interface ProposalAdmissionTraits {
   /** A full disk refuses commands that can enlarge the store, and takes others while the log has room. Default: true. */
   readonly growsStore?: boolean;
-  /** Whether release 0.1.0 does not support the command (`needsTransactionFeature`). Default: false. */
-  readonly needsTransactionFeature?: boolean;
-  /** Whether release 0.2.0 cannot replicate the command or write it to a snapshot. Default: false. */
-  readonly needsWideFeature?: boolean;
-  /** Whether it is a command of etcd's API (`needsEtcdFeature`), which implies `needsTransactionFeature`. Default: false. */
-  readonly needsEtcdFeature?: boolean;
+  /** The feature that every member must support before the command is proposed. Default: none. */
+  readonly feature?: Feature | null;
   /** The command's place in its session. Default: none. */
   readonly request?: SessionRequestId | null;
 }

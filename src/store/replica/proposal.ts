@@ -5,6 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { encodeKvCommand } from '../kv/command-text.ts';
 import { allOperations, type KvCommand, needsEtcdFeature, needsTransactionFeature } from '../kv/commands.ts';
 import { MAX_SHORT_COUNT } from '../kv/snapshot-records.ts';
+import { ETCD_RAFT_FEATURE, type Feature, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
 import type { ProposalAdmissionTraits } from './options.ts';
 
 export interface Proposal extends Required<ProposalAdmissionTraits> {
@@ -19,15 +20,14 @@ export function toProposal(command: KvCommand): Proposal {
     throw new RpcError('TOO_LARGE', { detail });
   }
   const request = command.type === 'open-session' ? null : command.request;
-  const sequence = request?.sequence ?? 0;
-  return {
-    data,
-    request,
-    growsStore: growsStore(command),
-    needsTransactionFeature: needsTransactionFeature(command),
-    needsEtcdFeature: needsEtcdFeature(command),
-    needsWideFeature: sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes),
-  };
+  return { data, request, growsStore: growsStore(command), feature: newestFeatureOf(command, data, request?.sequence ?? 0) };
+}
+
+/** A member that has a feature has the older ones too, so only the newest one that a command needs is checked. */
+function newestFeatureOf(command: KvCommand, data: string, sequence: number): Feature | null {
+  if (needsEtcdFeature(command)) return ETCD_RAFT_FEATURE;
+  if (sequence > MAX_SHORT_COUNT || exceedsJsonBytes(data, LIMITS.entryJsonBytes)) return WIDE_RAFT_FEATURE;
+  return needsTransactionFeature(command) ? TRANSACTIONS_RAFT_FEATURE : null;
 }
 
 function growsStore(command: KvCommand): boolean {

@@ -16,7 +16,12 @@ import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
-import { ETCD_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE, WIDE_RAFT_FEATURE } from '../raft/members/features.ts';
+import {
+  ETCD_RAFT_FEATURE,
+  HISTORY_FEATURE,
+  SUPPORTED_RAFT_FEATURES,
+  TRANSACTIONS_RAFT_FEATURE,
+} from '../raft/members/features.ts';
 import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftReady, RaftStatus } from '../raft/messages.ts';
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
@@ -26,7 +31,6 @@ import { CallQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
-import { HISTORY_FEATURE, REPLICA_FEATURES } from './features.ts';
 import { FullDiskHandler } from './full-disk-handler.ts';
 import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
@@ -186,7 +190,7 @@ export class Replica {
 
   /** Whether all members and `receiver` support a feature. The receiver may be a node that the leader has just removed. */
   #allSupport(feature: string, receiver: NodeId): boolean {
-    const { features = REPLICA_FEATURES, id } = this.#options;
+    const { features = SUPPORTED_RAFT_FEATURES, id } = this.#options;
     const { configuration, knownFeatures } = this.#core;
     return [...listMemberIds(configuration), receiver].every((member) =>
       (member === id ? features : knownFeatures.get(member))?.includes(feature),
@@ -311,13 +315,7 @@ export class Replica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    {
-      growsStore = true,
-      needsTransactionFeature = false,
-      needsWideFeature = false,
-      needsEtcdFeature = false,
-      request = null,
-    }: ProposalAdmissionTraits = {},
+    { growsStore = true, feature = null, request = null }: ProposalAdmissionTraits = {},
     batch?: symbol,
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
@@ -328,12 +326,7 @@ export class Replica {
     const now = this.#options.clock.now();
     // The refusal names the member, so it must reach the caller before the deadline.
     const waitUntil = asMillis(now + Math.min(((deadline - now) * 3) / 4, FEATURE_REPORT_TIMEOUT_MS));
-    // Each of these features implies the ones before it, so the command needs only the last one that applies.
-    let feature: string = TRANSACTIONS_RAFT_FEATURE;
-    if (needsWideFeature) feature = WIDE_RAFT_FEATURE;
-    if (needsEtcdFeature) feature = ETCD_RAFT_FEATURE;
-    // A command that needs the etcd feature always has `needsTransactionFeature` too.
-    const needs = needsWideFeature || needsTransactionFeature ? { feature, waitUntil } : null;
+    const needs = feature === null ? null : { feature, waitUntil };
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
     this.#calls.proposals.push({ data, deadline, done, needs, request, batch: mayShareEntry ? batch : null });
@@ -522,7 +515,7 @@ export class Replica {
       done(ok);
       this.#turns.schedule();
     };
-    this.propose(command, deadline, answered, { growsStore: false, needsTransactionFeature: true });
+    this.propose(command, deadline, answered, { growsStore: false, feature: TRANSACTIONS_RAFT_FEATURE });
   }
 
   #armExpiry(): void {

@@ -13,7 +13,7 @@ import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import { WriteCounter } from '../../../src/ops/cluster/watch/write-counter.ts';
 import { isBatch } from '../../../src/store/kv/batch-text.ts';
-import { BATCH_FEATURE } from '../../../src/store/replica/features.ts';
+import { BATCH_FEATURE } from '../../../src/store/raft/members/features.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
 import { parseRpcResult } from '../../../src/store/wire/check.ts';
 

@@ -109,7 +109,7 @@ it('fits the largest value with the longest key into a log record', () => {
   const [key, value] = ['k'.repeat(LIMITS.keyBytes), '\udcff'.repeat(LIMITS.etcdValueBytes)];
   const compares = [{ key, target: 'mod-revision', result: 'equal', operand: 2 ** 40 } as const];
   const failure = [{ type: 'range', query: rangeQueryOf({ start: key, end: `${key}\0` }) } as const];
-  expect(
-    toProposal(transaction({ compares, success: [{ type: 'put', key, value, lease: null }], failure })).needsEtcdFeature,
-  ).toBe(true);
+  expect(toProposal(transaction({ compares, success: [{ type: 'put', key, value, lease: null }], failure })).feature).toBe(
+    'etcd',
+  );
 });

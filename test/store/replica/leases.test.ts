@@ -14,7 +14,7 @@ function cluster(seed = 1): ReplicaWorld {
 }
 
 function propose(world: ReplicaWorld, command: TransactionalCommand, at = world.elect()) {
-  return world.propose(at, encodeKvCommand(command), 5_000, { needsTransactionFeature: true });
+  return world.propose(at, encodeKvCommand(command), 5_000, { feature: 'transactions' });
 }
 
 function apply(world: ReplicaWorld, command: TransactionalCommand): KvCommandReply | null {
@@ -95,7 +95,7 @@ describe('a lease of a cluster', () => {
     const detail = `${away} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
     expect(refused.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
     const grant = encodeKvCommand({ type: 'grant-lease', ttlMs: TTL_MS, request: null });
-    const hurried = early.propose(leader, grant, 1_010, { needsTransactionFeature: true });
+    const hurried = early.propose(leader, grant, 1_010, { feature: 'transactions' });
     early.run(950);
     expect(hurried.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
     const waiting = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);

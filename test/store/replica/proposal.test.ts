@@ -34,8 +34,8 @@ function replicate({ data }: Proposal): string {
 describe('a proposal', () => {
   it.each(['x', '\n', '"', '\0'])('of the largest size, filled with %j, fits into a peer frame', (character) => {
     const proposal = put(character.repeat(LARGEST));
-    expect(proposal.needsWideFeature).toBe(character === '\0');
-    expect(replicate(proposal).includes('base64')).toBe(proposal.needsWideFeature);
+    expect(proposal.feature).toBe(character === '\0' ? 'wide' : null);
+    expect(replicate(proposal).includes('base64')).toBe(proposal.feature === 'wide');
     expect(() => put(character.repeat(LARGEST + 1))).toThrow(expect.objectContaining({ kind: 'TOO_LARGE' }));
   });
 

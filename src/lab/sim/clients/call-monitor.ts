@@ -64,8 +64,8 @@ export class CallMonitor {
     if (received.type === 'revoke-lease' && request === null) referee.leases.revokedWithoutSession(received.lease);
     const write = request === null ? undefined : this.#writes.get(nameOf(request));
     const command = write === undefined ? received : asDrawn(received, write.action);
-    const { needsTransactionFeature, needsWideFeature } = toProposal(command);
-    const status = needsTransactionFeature || needsWideFeature ? node.replica?.coreStatus() : undefined;
+    const { feature } = toProposal(command);
+    const status = feature !== null ? node.replica?.coreStatus() : undefined;
     if (status !== undefined && referee.features.mayRefuse(status)) write?.onRefusable();
     const { isQuotaFull } = node;
     const grows = putsAnything(command);

@@ -6,7 +6,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { BATCH_FEATURE, HISTORY_FEATURE, REPLICA_FEATURES } from '../../../store/replica/features.ts';
+import { BATCH_FEATURE, HISTORY_FEATURE, SUPPORTED_RAFT_FEATURES } from '../../../store/raft/members/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
@@ -87,7 +87,7 @@ export class SimNodeRaftSettingsSource {
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
     // Release 0.4.0 lacks only batches. The releases before it also lack the history.
     const missing = lacks === BATCH_FEATURE ? [lacks] : [lacks, HISTORY_FEATURE, BATCH_FEATURE];
-    const features = REPLICA_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
+    const features = SUPPORTED_RAFT_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
     return {
       ...times,
       members: listed.map((member) => ({ id: member, url: `ws://${member}` })),

@@ -1,5 +1,5 @@
 /**
- * Raft features beyond release 0.1.0, which members report in hellos. New kinds of log entries, peer messages and snapshot
+ * The features beyond release 0.1.0, which members report in hellos. New kinds of log entries, peer messages and snapshot
  * fields are used only once every member supports them.
  */
 
@@ -20,17 +20,30 @@ export const WIDE_RAFT_FEATURE = 'wide';
 /** Feature name for the commands of etcd's API in log entries, and for aliases of leases in snapshots. */
 export const ETCD_RAFT_FEATURE = 'etcd';
 
-export const SUPPORTED_RAFT_FEATURES: readonly string[] = [
-  MEMBER_CHANGE_RAFT_FEATURE,
-  TRANSACTIONS_RAFT_FEATURE,
-  WIDE_RAFT_FEATURE,
-  ETCD_RAFT_FEATURE,
-];
+/** Feature name for snapshots that are sent together with their history. */
+export const HISTORY_FEATURE = 'history';
 
-const DESCRIPTIONS: Readonly<Record<string, string>> = {
+/** Feature name for log entries that hold several writes. */
+export const BATCH_FEATURE = 'batches';
+
+/** Every feature, with the words for it in a refusal. The oldest comes first: a release that has one has all those before it. */
+const FEATURES = {
+  // Release 0.2.0
+  [MEMBER_CHANGE_RAFT_FEATURE]: 'member changes',
+  [TRANSACTIONS_RAFT_FEATURE]: 'transactions and leases',
+  // Release 0.3.0
   [WIDE_RAFT_FEATURE]: 'writes of over 4 MiB as JSON and sequences from 2^48',
   [ETCD_RAFT_FEATURE]: "the commands of etcd's API",
-};
+  // Release 0.4.0
+  [HISTORY_FEATURE]: 'snapshots with their history',
+  // Release 0.5.0
+  [BATCH_FEATURE]: 'batches of writes',
+} as const;
+
+export type Feature = keyof typeof FEATURES;
+
+/** The features that a member of this release reports. */
+export const SUPPORTED_RAFT_FEATURES: readonly string[] = Object.keys(FEATURES);
 
 export interface MemberWithoutFeature {
   readonly id: NodeId;
@@ -59,9 +72,9 @@ export function findMemberWithout(
 
 export function explainMemberBlockingFeatures(
   { id, isOlder }: { readonly id: string; readonly isOlder: boolean },
-  feature: string = TRANSACTIONS_RAFT_FEATURE,
+  feature: Feature = TRANSACTIONS_RAFT_FEATURE,
 ): string {
-  const what = DESCRIPTIONS[feature] ?? 'transactions and leases';
+  const what = FEATURES[feature];
   return isOlder
     ? `${id} runs an older release, which does not understand ${what}: update it first.`
     : `${id} has not reported whether it understands ${what}: start it or update it, or remove it first.`;
