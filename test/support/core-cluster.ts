@@ -105,7 +105,7 @@ export interface ClusterOptions {
   readonly limits?: Partial<RaftCoreLimits>;
   /** Not given: no leases. Of a member whose election timeout is ELECTION_MS; with another, the lease is as much longer or shorter. */
   readonly leaseMs?: number;
-  /** Members tell each other what they are, so that a node with an empty disk waits for the others. */
+  /** Whether hellos are delivered. By default they are lost, and every node is told that its cluster is new. */
   readonly hellos?: boolean;
   /** Messages are delivered as they are, which is quicker than a copy through JSON. */
   readonly sharesMessages?: boolean;
@@ -221,9 +221,8 @@ export class CoreCluster {
       heartbeatMs: HEARTBEAT_MS,
       electionMs,
       limits: this.#limits,
-      // Without hellos there are no leases.
-      ...(this.#leaseMs === null ? {} : { leaseMs: (this.#leaseMs * electionMs) / ELECTION_MS, incarnation: node.lives }),
-      ...(this.#hellos ? { incarnation: node.lives } : {}),
+      ...(this.#leaseMs === null ? {} : { leaseMs: (this.#leaseMs * electionMs) / ELECTION_MS }),
+      incarnation: node.lives,
       isNewCluster: isNewCluster || !this.#hellos,
     });
     node.unsynced = [];
@@ -353,6 +352,8 @@ export class CoreCluster {
 
   #send(message: RaftMessage): void {
     this.checker.sent(message);
+    // A leader grants itself a lease only after the hellos of the others.
+    if (message.type === 'hello' && !this.#hellos && this.#leaseMs === null) return;
     if (this.accepts(message)) this.wire.push(message);
   }
 

@@ -147,7 +147,8 @@ export class ReplicaWorld {
       snapshots: noSnapshots((index) => this.snapshotsBegun.set(id, index)),
       snapshotPolicy: this.#snapshotPolicy,
       transport: { send: (message) => this.#deliver(message) },
-      ...(this.#sendsHellos ? { incarnation: life, isNewCluster: life === 1 } : {}),
+      incarnation: life,
+      isNewCluster: life === 1,
       heartbeatMs: 50,
       electionMs: 500,
       divergence: member.divergence,
@@ -232,6 +233,7 @@ export class ReplicaWorld {
   }
 
   #deliver(message: RaftMessage): void {
+    if (message.type === 'hello' && !this.#sendsHellos) return;
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.cut.has(`${message.from}>${message.to}`)) return;
     // No two members may share an object.

@@ -45,8 +45,8 @@ interface HelloFlags {
 
 export class HelloExchange {
   readonly #state: RaftHelloSenderState;
-  /** Number that identifies this process in its hellos; null if it sends and answers none. */
-  readonly #incarnation: number | null;
+  /** Number that identifies this process in its hellos. */
+  readonly #incarnation: number;
   readonly #version: string;
   readonly #features: readonly string[];
   #known: KnownFeatures;
@@ -66,14 +66,14 @@ export class HelloExchange {
     state: RaftHelloSenderState,
     options: Pick<RaftCoreOptions, 'incarnation' | 'version' | 'features' | 'knownFeatures'>,
   ) {
-    const { incarnation = null, version = '0.0.0' } = options;
+    const { incarnation, version = '0.0.0' } = options;
     this.#features = options.features ?? SUPPORTED_RAFT_FEATURES;
     this.#known = options.knownFeatures ?? new Map();
     this.#state = state;
     this.#incarnation = incarnation;
     this.#version = version;
     this.#members = state.membership.members;
-    this.#nextAt = incarnation === null ? NEVER : state.now;
+    this.#nextAt = state.now;
     this.#waitMs = state.heartbeatMs;
   }
 
@@ -167,7 +167,7 @@ export class HelloExchange {
 
   /** Asks the nodes that have not answered at the next tick. */
   requestSoon(): void {
-    if (this.#incarnation === null || this.isRoundComplete) return;
+    if (this.isRoundComplete) return;
     this.#waitMs = this.#state.heartbeatMs;
     this.#nextAt = this.#state.now;
   }
@@ -191,7 +191,6 @@ export class HelloExchange {
   }
 
   onHello(hello: MemberHello): void {
-    if (this.#incarnation === null) return;
     const { answers, asks, disk, features, from, incarnation, round } = hello;
     this.#lastHellos.set(from, { incarnation, round, disk });
     this.#noteFeatures(from, features);
@@ -232,7 +231,6 @@ export class HelloExchange {
   }
 
   #send(to: NodeId, { wantsAnswer = this.#awaitsAnswer(to), isFirstStart = false }: HelloFlags = {}): void {
-    if (this.#incarnation === null) return;
     const { disk, durability, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
     const question = this.#lastHellos.get(to) ?? null;
     // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.

@@ -54,8 +54,8 @@ export interface RaftCoreOptions {
    */
   readonly leaseMs?: number;
   readonly limits?: Partial<RaftCoreLimits>;
-  /** A number that no other process of this member has had. Absent: no hellos (hello-exchange.ts), as in release 0.1.0. */
-  readonly incarnation?: number;
+  /** A number that no other process of this member has had. Hellos carry it (hello-exchange.ts). */
+  readonly incarnation: number;
   /** Release of this program, which hellos announce to the other members. */
   readonly version?: string;
   /** Features that this member reports. Default: all of this release. */

@@ -118,8 +118,8 @@ export class RaftState {
     this.#votedFor = hardState.votedFor;
     this.#commitIndex = asLogIndex(Math.max(options.commitHint, last.index));
     this.#leaderContact = new LeaderContact(now);
-    const { incarnation, isNewCluster = false } = options;
-    const isConfirmed = incarnation === undefined || isNewCluster || !this.isEmpty || this.isAlone;
+    const { isNewCluster = false } = options;
+    const isConfirmed = isNewCluster || !this.isEmpty || this.isAlone;
     this.#voteRestriction = new LeaderLeaseVoteRestriction(this.leaseMs > 0 ? electionMs : 0, hardState, now);
     // The numbers of read-index requests start at a random value, so that answers to an earlier process of this node are not
     // taken for answers to this one.

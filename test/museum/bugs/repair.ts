@@ -123,8 +123,8 @@ export const REPAIR_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/state.ts',
-        find: 'incarnation === undefined || isNewCluster || !this.isEmpty || this.isAlone;',
-        replace: 'incarnation !== -1;',
+        find: 'isNewCluster || !this.isEmpty || this.isAlone;',
+        replace: 'true;',
       },
     ],
     caught: { by: 'simulation', breaks: LOST },

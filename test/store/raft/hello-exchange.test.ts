@@ -12,7 +12,7 @@ class Greeters {
   cores = new Map<NodeId, RaftCore>();
   sent: MemberHello[] = [];
 
-  start(id: NodeId, incarnation: number | null, hardTerm = 0) {
+  start(id: NodeId, incarnation: number, hardTerm = 0) {
     const core = new RaftCore({
       id,
       configuration: { voters: [N1, N2, N3], outgoing: [], learners: [] },
@@ -23,7 +23,7 @@ class Greeters {
       random: createSeededRandom(7),
       heartbeatMs: 50,
       electionMs: 500,
-      ...(incarnation === null ? {} : { incarnation }),
+      incarnation,
     });
     this.cores.set(id, core);
   }
@@ -104,11 +104,10 @@ describe('hellos between members', () => {
     expect(three.take()).toEqual([]);
   });
 
-  it('do not come from a member without an incarnation, which is asked again and again at a slow pace', () => {
+  it('are repeated at a slow pace to a member that never answers', () => {
     const three = new Greeters();
     three.start(N1, 11, 1);
     three.start(N2, 22, 1);
-    three.start(N3, null, 1);
     three.run(2_000);
     three.take();
     three.run(10_000);

@@ -76,6 +76,8 @@ function core(): RaftCore {
     commitHint: asLogIndex(1),
     now: asMillis(0),
     random: createSeededRandom(1),
+    incarnation: 1,
+    isNewCluster: true,
     heartbeatMs: 50,
     electionMs: 500,
   });

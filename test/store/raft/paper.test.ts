@@ -53,6 +53,8 @@ class One {
       commitHint: asLogIndex(0),
       now: asMillis(this.now),
       random: createSeededRandom(1),
+      incarnation: 1,
+      isNewCluster: true,
       heartbeatMs: 50,
       electionMs: 500,
       ...options,
@@ -71,7 +73,7 @@ class One {
   collect(): this {
     while (this.core.hasReady()) {
       const ready = this.core.ready();
-      this.sent.push(...ready.messages);
+      this.sent.push(...ready.messages.filter(({ type }) => type !== 'hello'));
       this.committed.push(...ready.committed.map(({ index }) => index));
       this.failedReads.push(...ready.failedReads);
       this.grantedReads.push(...ready.grantedReads.map(({ ticket }) => ticket));

@@ -55,6 +55,8 @@ class Member {
       commitHint: asLogIndex(parts.commit ?? 0),
       now: asMillis(this.now),
       random: createSeededRandom(1),
+      incarnation: 1,
+      isNewCluster: true,
       heartbeatMs: 50,
       electionMs: 500,
       limits: { sendDelayMs: 0, snapshotPieceBytes: 300, inflightPieces: 2, ...parts.limits },
@@ -88,7 +90,7 @@ class Member {
     while (this.core.hasReady()) {
       const ready = this.core.ready();
       this.readies.push(ready);
-      this.sent.push(...ready.messages, ...ready.messagesAfterPersist);
+      this.sent.push(...ready.messages.filter(({ type }) => type !== 'hello'), ...ready.messagesAfterPersist);
       if (ready.seq !== null) this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
     }
     return this;

@@ -29,6 +29,8 @@ class One {
       commitHint: asLogIndex(0),
       now: asMillis(this.now),
       random: createSeededRandom(seed),
+      incarnation: 1,
+      isNewCluster: true,
       heartbeatMs: 50,
       electionMs: ELECTION_MS,
     });
