@@ -766,7 +766,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
 
 describe('time', () => {
   it('wants no tick before its deadline, and after one has a later deadline', () => {
-    const one = new One(3).lead();
+    const one = new One(3).wait(0).lead();
     for (let turn = 0; turn < 50; turn += 1) {
       const { deadline } = one.core;
       expect(deadline).toBeGreaterThan(one.now);
@@ -784,7 +784,8 @@ describe('time', () => {
   });
 
   it('a tick before the deadline does nothing', () => {
-    const one = new One(3);
+    // The first tick sends the hellos.
+    const one = new One(3).wait(0);
     one.core.step(asMillis(one.now + 1), { type: 'tick' });
     expect(one.core.hasReady()).toBe(false);
   });
