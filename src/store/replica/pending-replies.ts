@@ -1,6 +1,7 @@
 import { asLogIndex, type LogIndex, type Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { KvCommandReply, SessionRequestId } from '../kv/commands.ts';
+import type { Feature } from '../raft/members/features.ts';
 import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts';
 import type { LogEntryId } from '../raft/stored-state.ts';
 
@@ -34,7 +35,7 @@ export interface QueuedProposal {
    * Feature that all members must support for this command; null if every release supports it. Members that have
    * reported nothing may still be starting, so the call waits for them until `waitUntil`.
    */
-  readonly needs: { readonly feature: string; readonly waitUntil: Millis } | null;
+  readonly needs: { readonly feature: Feature; readonly waitUntil: Millis } | null;
   /** Consecutive writes with the same symbol may share a log entry. */
   readonly batch: symbol | null;
   readonly done: (outcome: ProposalOutcome) => void;
