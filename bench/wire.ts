@@ -7,6 +7,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../src/base/brand.ts';
+import { realClock } from '../src/base/clock.ts';
 import { ClusterClient } from '../src/client/cluster-client.ts';
 import type { KeyValue, KvCommand } from '../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
@@ -52,7 +53,14 @@ async function serve(): Promise<void> {
     leader: () => ({ id: self, url: '' }),
   } as unknown as NodeKvService;
   const forwarder = { call: () => Promise.reject(new Error('unused')) };
-  const handlers = createPublicRpcHandlers({ self, clusterId: 'c', service, admin: {} as NodeAdminService, forwarder });
+  const handlers = createPublicRpcHandlers({
+    self,
+    clusterId: 'c',
+    service,
+    admin: {} as NodeAdminService,
+    forwarder,
+    clock: realClock,
+  });
   const server = await startWebSocketServer({
     self,
     clusterId: 'c',
@@ -63,7 +71,7 @@ async function serve(): Promise<void> {
     port: 0,
     tls: null,
     log: () => {},
-    onConnection: (socket) => void new RpcSocket(socket, { role: 'client', handlers, log: () => {} }),
+    onConnection: (socket) => void new RpcSocket(socket, { role: 'client', handlers, log: () => {}, clock: realClock }),
   });
   process.send?.(server.port);
   process.on('message', () => process.send?.(cpuMicros()));

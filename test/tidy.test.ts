@@ -69,7 +69,7 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
     'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts)',
     'node/(?:real-|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
-    'node/(?:lazy-metrics|load-config|node-log|quiet-log|ready-descriptor|secret-file)\\.ts',
+    'node/(?:lazy-metrics|load-config|main|node-log|ready-descriptor|secret-file)\\.ts',
   ].join('|'),
 );
 /** A file is split by idea, not by length. This bound only catches one that has several. */
@@ -196,7 +196,7 @@ describe('the source', () => {
 
   it('takes time, chance and files from the host in the code of a node that the simulator runs', () => {
     const banned =
-      /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\brandom(?:Int|Bytes)\b|'node:fs|\bsystemClock\b/g;
+      /\bDate\.now\b|\bnew Date\(\)|\bMath\.random\b|\bset(?:Timeout|Interval|Immediate)\b|\bperformance\.|\brandom(?:Int|Bytes)\b|'node:fs|\b(?:systemClock|realClock|REAL_DIAL_HOST)\b/g;
     const isSimulated = ({ folder, path }: SourceFile): boolean =>
       (folder === 'store/net' || folder === 'store/node') && !OUTSIDE_THE_SIMULATOR.test(path);
     expect(offences((file) => (isSimulated(file) ? (file.code.match(banned) ?? []) : []))).toEqual([]);

@@ -1,7 +1,7 @@
 /** A process with thousands of clients, for fleet.ts. It answers each order with the number of clients that failed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
-import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
 import type { Leader } from './contenders.ts';
 import { EtcdClient } from './etcd-client.ts';
@@ -87,6 +87,7 @@ function ownMember({ id, token, url }: Leader): Member {
     const open = await connectRpcSocket(
       { url, token: token ?? '', timeoutMs: DEADLINE_MS },
       { handlers: new Map(), log: () => {} },
+      REAL_DIAL_HOST,
     );
     socket = open;
     const start = (key: string) =>

@@ -1,8 +1,9 @@
 import type { WebSocket } from 'ws';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
+import { realClock } from '../../src/base/clock.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import { type ForwardedCallFaultDecision, Forwarder } from '../../src/store/net/api/forwarder.ts';
-import { connectRpcSocket } from '../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../src/store/net/connect.ts';
 import type { ConnectionTable } from '../../src/store/net/connection-table.ts';
 import type { AuthenticatedCaller } from '../../src/store/net/handshake-authenticator.ts';
 import type { CallAdmission } from '../../src/store/net/rpc/call-admission.ts';
@@ -62,8 +63,9 @@ export class FakeNode {
     const service = options.service ?? new FakeService(self);
     const { log = () => {} } = options;
     const fate = options.fate ?? (() => ({ delaysMs: [0] }));
-    const forwarder = new Forwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log });
-    const handlers = options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder });
+    const forwarder = new Forwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log }, REAL_DIAL_HOST);
+    const handlers =
+      options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder, clock: realClock });
     const accepted: RpcSocket[] = [];
     const bugs: unknown[] = [];
     const onConnection = (socket: WebSocket, identity: AuthenticatedCaller): void => {
@@ -75,7 +77,17 @@ export class FakeNode {
       const { role } = identity;
       const limits = options.rpcLimits ?? {};
       const admission = options.admission === undefined ? {} : { admission: options.admission };
-      accepted.push(new RpcSocket(socket, { role, handlers, limits, ...admission, log, onBug: (error) => bugs.push(error) }));
+      accepted.push(
+        new RpcSocket(socket, {
+          role,
+          handlers,
+          limits,
+          ...admission,
+          log,
+          onBug: (error) => bugs.push(error),
+          clock: realClock,
+        }),
+      );
     };
     const server = await startWebSocketServer({
       self,
@@ -104,7 +116,7 @@ export class FakeNode {
 
   /** An honest client; closed with the node. */
   async client(role: 'client' | 'admin' = 'client', handlers: ReadonlyMap<string, RpcHandler> = new Map()): Promise<RpcSocket> {
-    const socket = await connectRpcSocket({ url: this.url, token: TOKENS[role] }, { handlers, log: () => {} });
+    const socket = await connectRpcSocket({ url: this.url, token: TOKENS[role] }, { handlers, log: () => {} }, REAL_DIAL_HOST);
     this.#clients.push(socket);
     return socket;
   }

@@ -1,6 +1,7 @@
 /** The real client, handlers and state machine under fake timers, with a network that a test controls. */
 import { onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
+import { realClock } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { pause } from '../../src/base/wait.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
@@ -32,7 +33,14 @@ export function connect(network: Network): { readonly kv: ClusterClient; readonl
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   const self = asNodeId('n1');
   const store = new LoggingStore(self);
-  const handlers = createPublicRpcHandlers({ self, clusterId: 'c', service: store, admin: store, forwarder: null });
+  const handlers = createPublicRpcHandlers({
+    self,
+    clusterId: 'c',
+    service: store,
+    admin: store,
+    forwarder: null,
+    clock: realClock,
+  });
   const context = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
   const request = async (method: string, params: Record<string, unknown>): Promise<unknown> => {
     if (method === 'node.role') return { id: self, role: 'leader', term: 1, leader: self };

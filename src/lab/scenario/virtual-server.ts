@@ -23,16 +23,23 @@ export class VirtualServer {
   readonly #handlers: ReadonlyMap<string, RpcHandler>;
 
   constructor(node: SimNode, replica: Replica) {
-    const { id, clock } = node;
+    const { id, processClock: clock } = node;
     const status = (): MemberStatus => virtualStatus(node, replica);
     // The driver injects the faults of simulated machines.
     const forbid = (): never => {
       throw new RpcError('FORBIDDEN');
     };
-    const publisher = new NodePublisher(id, status);
+    const publisher = new NodePublisher(id, status, clock);
     const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
     const service = new ReplicaService(parts, publisher, { set: forbid, stall: forbid });
-    this.#handlers = createPublicRpcHandlers({ self: id, clusterId: VIRTUAL_CLUSTER, service, admin: service, forwarder: null });
+    this.#handlers = createPublicRpcHandlers({
+      self: id,
+      clusterId: VIRTUAL_CLUSTER,
+      service,
+      admin: service,
+      forwarder: null,
+      clock,
+    });
   }
 
   async serve(method: string, params: unknown): Promise<unknown> {

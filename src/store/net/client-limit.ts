@@ -1,5 +1,5 @@
 /** Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log and to the status. */
-import { type Clock, realClock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LimitUsage } from '../replica/status.ts';
@@ -35,7 +35,7 @@ export class ClientLimit {
   #refusedAt = Number.NEGATIVE_INFINITY;
   used = 0;
 
-  constructor(name: LimitName, size: LimitSize, log: NetworkLogger = () => {}, node = 'the node', clock: Clock = realClock) {
+  constructor(name: LimitName, size: LimitSize, clock: Clock, log: NetworkLogger = () => {}, node = 'the node') {
     this.#clock = clock;
     this.#name = name;
     this.#size = size;

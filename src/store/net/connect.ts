@@ -50,8 +50,8 @@ export const REAL_DIAL_HOST: DialHost = { clock: realClock, dial: dialWebSocket 
  */
 export function connectRpcSocket(
   options: WebSocketDialOptions,
-  rpc: Omit<RpcSocketOptions, 'role'> & { role?: RpcSocketOptions['role'] },
-  { clock, dial }: DialHost = REAL_DIAL_HOST,
+  rpc: Omit<RpcSocketOptions, 'role' | 'clock'> & { role?: RpcSocketOptions['role'] },
+  { clock, dial }: DialHost,
 ): Promise<RpcSocket> {
   return dial(options, (socket) => new RpcSocket(socket, { role: 'server', clock, ...rpc }));
 }

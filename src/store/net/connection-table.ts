@@ -4,6 +4,7 @@
  * that never log in cannot keep others out. Admins have places beyond the limit, and members are never refused.
  */
 import type { Duplex } from 'node:stream';
+import { realClock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { ClientLimit } from './client-limit.ts';
@@ -20,7 +21,7 @@ export class ConnectionTable {
   readonly #counted = new Set<Duplex>();
 
   constructor(
-    limit: ClientLimit = new ClientLimit('connections', { limit: LIMITS.minConnections, source: 'memory' }),
+    limit: ClientLimit = new ClientLimit('connections', { limit: LIMITS.minConnections, source: 'memory' }, realClock),
     pendingPlaces: number = LIMITS.pendingConnections,
     log: NetworkLogger = () => {},
   ) {

@@ -67,8 +67,8 @@ export function createClientLimits(config: NodeConfig, resources: Resources, log
       `maxConnections is ${config.maxConnections}, but ${files} open files (ulimit -n) allow only ${connections.limit}`,
     );
   return {
-    connections: new ConnectionTable(new ClientLimit('connections', connections, log, config.id, clock), pendingPlaces, log),
-    watches: new ClientLimit('watches', watches, log, config.id, clock),
+    connections: new ConnectionTable(new ClientLimit('connections', connections, clock, log, config.id), pendingPlaces, log),
+    watches: new ClientLimit('watches', watches, clock, log, config.id),
   };
 }
 

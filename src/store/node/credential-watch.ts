@@ -4,7 +4,7 @@
  * Kubernetes updates a secret. A change is loaded once two polls in a row have seen the same files, so that a certificate is not
  * read before its key has been copied.
  */
-import { type Clock, realClock } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
@@ -31,7 +31,7 @@ export class CredentialWatch {
     this.#attempted = loaded.credentialFiles ?? new Map();
   }
 
-  start(clock: Pick<Clock, 'every'> = realClock): void {
+  start(clock: Pick<Clock, 'every'>): void {
     clock.every(POLL_MS, () => this.#poll());
   }
 

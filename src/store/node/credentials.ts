@@ -1,7 +1,7 @@
 /** Access tokens and TLS certificates of a node, which can be replaced while it runs. */
 
 import { X509Certificate } from 'node:crypto';
-import { type CancelTimer, type Clock, realClock } from '../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../base/clock.ts';
 import type { CredentialFingerprint } from '../net/api/service.ts';
 import type { TlsCredentials } from '../net/server.ts';
 import { fingerprintAuthorities, fingerprintTokens, parseCertificates } from './fingerprints.ts';
@@ -20,7 +20,7 @@ export class NodeCredentials {
   readonly #cancelWarnings: CancelTimer;
   #current: Credentials;
 
-  constructor(current: Credentials, log: NodeLogger, clock: Clock = realClock) {
+  constructor(current: Credentials, log: NodeLogger, clock: Clock) {
     this.#clock = clock;
     this.#current = current;
     this.#log = log;

@@ -1,4 +1,5 @@
 import { InvariantViolation } from '../../base/assert.ts';
+import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
 import { CredentialWatch } from './credential-watch.ts';
 import { RunHistory } from './health/run-history.ts';
@@ -57,7 +58,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
       node = started;
       runs?.begin();
       const watch = new CredentialWatch(configFile, config, started, log);
-      watch.start();
+      watch.start(realClock);
       credentials.resolve(watch);
       notifySystemd('ready', log);
     });

@@ -175,7 +175,7 @@ export class NodeParts {
       this.#publisher,
       this.#faults,
     );
-    const watches = new WatchRegistry(service, this.#limits.watches, clock);
+    const watches = new WatchRegistry(service, clock, this.#limits.watches);
     const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();

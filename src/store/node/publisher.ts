@@ -1,5 +1,5 @@
 import type { NodeId, Term } from '../../base/brand.ts';
-import { type CancelTimer, type Clock, realClock } from '../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../base/clock.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../replica/status.ts';
 
@@ -43,7 +43,7 @@ export class NodePublisher {
   #sent = { appliedIndex: 0, period: 0 };
   #happened = Number.NEGATIVE_INFINITY;
 
-  constructor(node: NodeId, status: () => MemberStatus, clock: Clock = realClock) {
+  constructor(node: NodeId, status: () => MemberStatus, clock: Clock) {
     this.#clock = clock;
     this.#node = node;
     this.#status = status;

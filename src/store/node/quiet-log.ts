@@ -22,8 +22,8 @@ interface RepeatedLine {
  */
 export function createQuietLogger(
   log: NodeLogger,
+  now: () => number,
   lowest: LogLevel = 'info',
-  now: () => number = () => performance.now(),
   kindOf: (detail: Readonly<Record<string, unknown>>) => string = ({ role, status, hint, reason }) =>
     JSON.stringify([role, status, hint, reason]),
 ): NodeLogger {

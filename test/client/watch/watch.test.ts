@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { isStale } from '../../../src/client/call.ts';
@@ -30,15 +31,18 @@ class Node {
   isOld = false;
   refusal: RpcError | null = null;
   dialRefusal: RpcError | null = null;
-  readonly watches = new WatchRegistry({
-    changes: () => this.machine.history,
-    onChange: (listener) => {
-      this.#listeners.add(listener);
-      return () => this.#listeners.delete(listener);
+  readonly watches = new WatchRegistry(
+    {
+      changes: () => this.machine.history,
+      onChange: (listener) => {
+        this.#listeners.add(listener);
+        return () => this.#listeners.delete(listener);
+      },
+      leader: () => (this.hasLeader ? { id: asNodeId('n1'), url: '' } : null),
+      servingError: () => null,
     },
-    leader: () => (this.hasLeader ? { id: asNodeId('n1'), url: '' } : null),
-    servingError: () => null,
-  });
+    realClock,
+  );
 
   constructor(id: string, log: readonly string[]) {
     this.id = id;

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
 import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
 import { dialWebSocket } from '../../../src/store/net/connect.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
@@ -30,7 +31,8 @@ beforeEach(async () => {
       port: 0,
     },
     ...{ tls: null, log: () => {} },
-    onConnection: (socket, { role }) => void new RpcSocket(socket, { role, handlers: new Map(), log: () => {} }),
+    onConnection: (socket, { role }) =>
+      void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });
 });
 afterEach(async () => {

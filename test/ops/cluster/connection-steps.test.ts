@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
 import { diagnoseConnection } from '../../../src/ops/cluster/connection-steps.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
@@ -13,7 +14,8 @@ beforeEach(async () => {
   const self = { self: asNodeId('n1'), clusterId: CLUSTER, members: MEMBERS, tokens: accessTokens(TOKENS), hostNames: [] };
   server = await startWebSocketServer({
     ...{ ...self, host: '127.0.0.1', port: 0, tls: null, log: () => {} },
-    onConnection: (socket, { role }) => void new RpcSocket(socket, { role, handlers: new Map(), log: () => {} }),
+    onConnection: (socket, { role }) =>
+      void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });
 });
 afterEach(() => server.close());

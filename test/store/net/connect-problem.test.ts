@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { connectRpcSocket, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
+import { realClock } from '../../../src/base/clock.ts';
+import { connectRpcSocket, REAL_DIAL_HOST, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer, type TlsCredentials } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
@@ -32,7 +33,8 @@ async function serve(tls: TlsCredentials | null): Promise<number> {
       port: 0,
     },
     ...{ tls, log: () => {} },
-    onConnection: (socket, { role }) => void new RpcSocket(socket, { role, handlers: new Map(), log: () => {} }),
+    onConnection: (socket, { role }) =>
+      void new RpcSocket(socket, { role, handlers: new Map(), log: () => {}, clock: realClock }),
   });
   servers.push(server);
   return server.port;
@@ -40,7 +42,9 @@ async function serve(tls: TlsCredentials | null): Promise<number> {
 
 async function problemOf(options: Omit<WebSocketDialOptions, 'token'> & { readonly token?: string }): Promise<string> {
   try {
-    (await connectRpcSocket({ token: TOKENS.client, ...options }, { handlers: new Map(), log: () => {} })).terminate();
+    (
+      await connectRpcSocket({ token: TOKENS.client, ...options }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST)
+    ).terminate();
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
+import { realClock } from '../../../src/base/clock.ts';
 import { ClientLimit } from '../../../src/store/net/client-limit.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 
@@ -13,7 +14,11 @@ afterEach(async () => {
 function createTable(limit: number, pendingPlaces: number) {
   const lines: string[] = [];
   const log = (_: string, message: string): void => void lines.push(message);
-  const table = new ConnectionTable(new ClientLimit('connections', { limit, source: 'setting' }, log), pendingPlaces, log);
+  const table = new ConnectionTable(
+    new ClientLimit('connections', { limit, source: 'setting' }, realClock, log),
+    pendingPlaces,
+    log,
+  );
   const accept = (): PassThrough => {
     const socket = new PassThrough();
     sockets.push(socket);

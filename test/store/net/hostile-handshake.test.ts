@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { realClock } from '../../../src/base/clock.ts';
 import { ClientLimit } from '../../../src/store/net/client-limit.ts';
-import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import { InsecureListenError, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
@@ -115,7 +116,8 @@ describe('a peer is refused', () => {
   });
 });
 
-const tableFor = (limit: number) => new ConnectionTable(new ClientLimit('connections', { limit, source: 'setting' }), 8);
+const tableFor = (limit: number) =>
+  new ConnectionTable(new ClientLimit('connections', { limit, source: 'setting' }, realClock), 8);
 
 describe('what is no handshake', () => {
   it.each(['GET', 'POST', 'PUT', 'OPTIONS'])('%s is told what this port speaks', async (method) => {
@@ -180,7 +182,9 @@ describe('room', () => {
     const put = (await follower.client()).request('kv.put', { key: 'k', value: 'v', forward: true });
     expect(await put).toMatchObject({ term: 1 });
     const pretender = { url: leader.url, token: TOKENS.client, headers: { 'x-raftkv-forwarder': TOKENS.client } };
-    await expect(connectRpcSocket(pretender, { handlers: new Map(), log: () => {} })).rejects.toThrow('maxConnections');
+    await expect(connectRpcSocket(pretender, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST)).rejects.toThrow(
+      'maxConnections',
+    );
     await Promise.all([leader.stop(), follower.stop()]);
   });
 });
@@ -190,7 +194,9 @@ describe('a client learns why it was refused', () => {
     ['wrong', 'UNAUTHENTICATED'],
     [TOKENS.peer, 'FORBIDDEN'],
   ])('token %s: %s', async (token, kind) => {
-    await expect(connectRpcSocket({ url: node.url, token }, { handlers: new Map(), log: () => {} })).rejects.toMatchObject({
+    await expect(
+      connectRpcSocket({ url: node.url, token }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST),
+    ).rejects.toMatchObject({
       kind,
     });
   });
@@ -198,7 +204,11 @@ describe('a client learns why it was refused', () => {
   it('nobody listens: definite, nothing was sent', async () => {
     const gone = await FakeNode.start();
     await gone.stop();
-    const dialled = connectRpcSocket({ url: gone.url, token: TOKENS.client }, { handlers: new Map(), log: () => {} });
+    const dialled = connectRpcSocket(
+      { url: gone.url, token: TOKENS.client },
+      { handlers: new Map(), log: () => {} },
+      REAL_DIAL_HOST,
+    );
     await expect(dialled).rejects.toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite' });
   });
 });

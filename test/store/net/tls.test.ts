@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { connectRpcSocket, dialWebSocket, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
+import { realClock } from '../../../src/base/clock.ts';
+import { connectRpcSocket, dialWebSocket, REAL_DIAL_HOST, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
 import { type AuthenticatedCaller, PEER_HANDSHAKE_HEADERS } from '../../../src/store/net/handshake-authenticator.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
@@ -37,7 +38,7 @@ async function serve(limits: { handshakeMs?: number } = {}): Promise<void> {
     connections,
     onConnection: (socket: WebSocket, identity) => {
       identities.push(identity);
-      new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {} });
+      new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {}, clock: realClock });
     },
   });
 }
@@ -53,7 +54,7 @@ const url = (): string => `wss://127.0.0.1:${server.port}/`;
 
 /** The first call must come back; the connection is closed then. */
 async function call(options: Omit<WebSocketDialOptions, 'url'>): Promise<unknown> {
-  const socket = await connectRpcSocket({ url: url(), ...options }, { handlers: new Map(), log: () => {} });
+  const socket = await connectRpcSocket({ url: url(), ...options }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
   const answer = await socket.request('echo', { n: 1 });
   socket.terminate();
   return answer;
@@ -65,7 +66,8 @@ function callAsPeer(node: string, tls: NonNullable<WebSocketDialOptions['tls']>)
     [PEER_HANDSHAKE_HEADERS.node]: node,
     [PEER_HANDSHAKE_HEADERS.target]: 'n1',
   };
-  const take = (socket: WebSocket): RpcSocket => new RpcSocket(socket, { role: 'peer', handlers: new Map(), log: () => {} });
+  const take = (socket: WebSocket): RpcSocket =>
+    new RpcSocket(socket, { role: 'peer', handlers: new Map(), log: () => {}, clock: realClock });
   return dialWebSocket({ url: url(), token: TOKENS.peer, headers, tls }, take);
 }
 
@@ -74,6 +76,7 @@ describe('under TLS', () => {
     const socket = await connectRpcSocket(
       { url: url(), token: TOKENS.client, tls: { ca } },
       { handlers: new Map(), log: () => {} },
+      REAL_DIAL_HOST,
     );
     expect(connections.limit.used).toBe(1);
     socket.terminate();
@@ -94,7 +97,7 @@ describe('under TLS', () => {
     await server.close();
     await serve({ handshakeMs: 200 });
     const connect = () =>
-      connectRpcSocket({ url: url(), token: TOKENS.client, tls: { ca } }, { handlers: new Map(), log: () => {} });
+      connectRpcSocket({ url: url(), token: TOKENS.client, tls: { ca } }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
     // On a busy machine, a handshake may miss so short a limit.
     const socket = await vi.waitFor(connect, 20_000);
     // The limit has passed when the server closes a connection that sent nothing.

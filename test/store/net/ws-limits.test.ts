@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 
 const servers: WebSocketServer[] = [];
 
@@ -22,7 +22,7 @@ async function firstFrameSentTo(host: string): Promise<string> {
     });
   });
   const url = `ws://${host}:${(server.address() as AddressInfo).port}/`;
-  const client = await connectRpcSocket({ url, token: 'token' }, { handlers: new Map(), log: () => {} });
+  const client = await connectRpcSocket({ url, token: 'token' }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
   client.notify('hello', { to: host });
   const sent = await promise;
   client.terminate();

@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { realClock } from '../../../src/base/clock.ts';
 import {
   type CertificateWithKey,
   createCertificateAuthority,
@@ -17,7 +18,7 @@ async function filesOf(signer: CertificateWithKey, ca: string): Promise<NodeCred
 }
 
 async function started(): Promise<NodeCredentials> {
-  const credentials = new NodeCredentials(await filesOf(ours, ours.certificate), () => {});
+  const credentials = new NodeCredentials(await filesOf(ours, ours.certificate), () => {}, realClock);
   onTestFinished(() => credentials.stop());
   return credentials;
 }
@@ -40,7 +41,8 @@ describe('certificates that are read again', () => {
     const files = await filesOf(ours, ours.certificate);
     const credentials = new NodeCredentials(
       files,
-      createQuietLogger((_, message) => lines.push(message)),
+      createQuietLogger((_, message) => lines.push(message), realClock.now),
+      realClock,
     );
     onTestFinished(() => credentials.stop());
     for (let reload = 0; reload < 7; reload += 1) credentials.replace(files);

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
 import { NodePublisher } from '../../../src/store/node/publisher.ts';
 import type { MemberStatus, NodeEvent } from '../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../support/fake-status.ts';
@@ -15,7 +16,7 @@ afterEach(() => {
 
 function watch(first: MemberStatus) {
   let status = first;
-  const publisher = new NodePublisher(n1, () => status);
+  const publisher = new NodePublisher(n1, () => status, realClock);
   const events: NodeEvent[] = [];
   return {
     publisher,

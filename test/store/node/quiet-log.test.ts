@@ -6,8 +6,8 @@ function quiet(lowest: LogLevel = 'info') {
   const clock = { now: 0 };
   const log = createQuietLogger(
     (...line) => void lines.push(line),
-    lowest,
     () => clock.now,
+    lowest,
   );
   return { lines, clock, log };
 }

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
@@ -59,7 +59,11 @@ async function start(file: string, onServing: (term: number) => void = () => {},
 }
 
 async function dial(node: RunningNode, token = tokenOf('client')): Promise<RpcSocket> {
-  const socket = await connectRpcSocket({ url: `ws://127.0.0.1:${node.port}/`, token }, { handlers: new Map(), log: () => {} });
+  const socket = await connectRpcSocket(
+    { url: `ws://127.0.0.1:${node.port}/`, token },
+    { handlers: new Map(), log: () => {} },
+    REAL_DIAL_HOST,
+  );
   open.push({ close: () => socket.terminate() });
   return socket;
 }
@@ -184,6 +188,7 @@ describe('one node alone', () => {
     const socket = await connectRpcSocket(
       { url: `ws://127.0.0.1:${node.port}/`, token: tokenOf('client') },
       { handlers, log: () => {} },
+      REAL_DIAL_HOST,
     );
     open.push({ close: () => socket.terminate() });
     await socket.request('node.subscribe', { topics: ['fault'] });

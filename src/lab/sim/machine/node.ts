@@ -1,5 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
@@ -139,6 +140,12 @@ export class SimNode {
 
   get isRunning(): boolean {
     return this.#process !== null;
+  }
+
+  /** The timers of the running process, which end with it. */
+  get processClock(): Clock {
+    assert(this.#process !== null, 'only a running node has timers');
+    return this.#process.clock;
   }
 
   /** The parts of the running node; null while it is down or opens its disk. */

@@ -38,8 +38,7 @@ export interface PublicHandlerOptions {
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
   readonly forwarder: Pick<Forwarder, 'call'> | null;
-  /** Default: the real one. */
-  readonly clock?: Clock;
+  readonly clock: Clock;
   /** Default: reads are answered immediately. */
   readonly pace?: PaceRead;
   /** Default: the trace is empty. */
@@ -76,7 +75,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     'kv.batch': createBatchHandler(options.service, router),
     ...createTransactionHandlers(options.service, calls, pace),
     ...createLeaseRpcHandlers(options.service, calls, pace),
-    ...watchMethods(options.watches ?? new WatchRegistry(options.service)),
+    ...watchMethods(options.watches ?? new WatchRegistry(options.service, options.clock)),
     // Any member may lead, also one that does not serve that API itself.
     'etcd.call': async (params, connection) => {
       etcdCalls ??= import('../etcd-api/leader-calls.ts');

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { connectRpcSocket, type DialHost, REAL_DIAL_HOST, type WebSocketDialOptions } from '../connect.ts';
+import { connectRpcSocket, type DialHost, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -35,7 +35,7 @@ export class Forwarder {
   readonly #host: DialHost;
   #closed = false;
 
-  constructor(options: LeaderForwarderOptions, host: DialHost = REAL_DIAL_HOST) {
+  constructor(options: LeaderForwarderOptions, host: DialHost) {
     this.#host = host;
     this.#options = options;
   }

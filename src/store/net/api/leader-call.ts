@@ -1,7 +1,7 @@
 /** Routes calls: runs them on this node if it may answer them, and forwards to the leader what only the leader may answer. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { Forwarder } from './forwarder.ts';
@@ -74,12 +74,7 @@ export class LeaderCallRouter {
   /** Whether the last local attempt was refused because another node leads. Calls are then forwarded immediately. */
   #refusedHere = true;
 
-  constructor(
-    self: NodeId,
-    service: Pick<NodeKvService, 'leader'>,
-    forwarder: Pick<Forwarder, 'call'>,
-    clock: Clock = realClock,
-  ) {
+  constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<Forwarder, 'call'>, clock: Clock) {
     this.#clock = clock;
     this.#self = self;
     this.#service = service;

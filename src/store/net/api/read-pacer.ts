@@ -1,4 +1,4 @@
-import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -31,7 +31,7 @@ export class ReadPacer {
   #cancelRetry: CancelTimer | undefined;
   readonly #clock: Clock;
 
-  constructor(clock: Clock = realClock) {
+  constructor(clock: Clock) {
     this.#clock = clock;
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { asRevision, type Revision } from '../../../base/brand.ts';
-import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KeyChange, ReadonlyRevisionHistory } from '../../kv/history.ts';
@@ -87,8 +87,8 @@ export class WatchRegistry {
 
   constructor(
     service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>,
-    limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }),
-    clock: Clock = realClock,
+    clock: Clock,
+    limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }, clock),
   ) {
     this.#clock = clock;
     this.#service = service;

@@ -1,5 +1,5 @@
 /** The clients of a node by name, on both ports. The connections of one name share a row, so a call costs one increment. */
-import { type CancelTimer, type Clock, realClock } from '../../../base/clock.ts';
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { ClientFilter } from '../../fault/client-filter.ts';
 import type { ClientSummary } from '../api/service.ts';
 import { type ClientCounters, ClientLink, type ClientLinkOptions, type LinkHost } from './client-link.ts';
@@ -44,7 +44,7 @@ export class ClientTable implements LinkHost {
   readonly #written = { revisions: new Float64Array(NAMED_REVISIONS), names: new Array<string>(NAMED_REVISIONS).fill('') };
   #cancelSamples: CancelTimer | undefined;
 
-  constructor(faults: ClientFilter, hasLease: (lease: string) => boolean, clock: Clock = realClock) {
+  constructor(faults: ClientFilter, hasLease: (lease: string) => boolean, clock: Clock) {
     this.clock = clock;
     this.faults = faults;
     this.#hasLease = hasLease;

@@ -1,6 +1,7 @@
 /** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
 
 import { randomUUID } from 'node:crypto';
+import { realClock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { pause, poll, setLongTimeout } from '../../../base/wait.ts';
@@ -98,14 +99,19 @@ export class EtcdApi {
         this.#note(method, await this.#respond(method, request as never, call), call) as never,
     });
     // A request is encoded only if it is forwarded.
-    this.#router = new LeaderCallRouter(options.self, options.service, {
-      call: (leader, name, params, deadlineMs) => {
-        if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs);
-        const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
-        const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
-        return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+    this.#router = new LeaderCallRouter(
+      options.self,
+      options.service,
+      {
+        call: (leader, name, params, deadlineMs) => {
+          if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs);
+          const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
+          const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
+          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+        },
       },
-    });
+      realClock,
+    );
   }
 
   /** Catches up with a leader and learns the URLs of the members, until `signal` aborts. */

@@ -109,7 +109,7 @@ export class EtcdPort {
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
     this.#timer = setInterval(() => {
       this.#refused.checkAll();
-      this.#budget.closeStalled();
+      this.#budget.closeStalled(performance.now());
     }, CHECK_EVERY_MS);
     void this.#api.start(this.#closed.signal);
   }

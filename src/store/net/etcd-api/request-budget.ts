@@ -71,7 +71,7 @@ export class RequestBudget {
   }
 
   /** Closes the connections that have stopped in the middle of a request while others wait. Call it regularly. */
-  closeStalled(now: number = performance.now()): void {
+  closeStalled(now: number): void {
     for (const account of this.#reading) {
       if (account.reading === 0) {
         this.#reading.delete(account);

@@ -49,7 +49,7 @@ export class PeerSocket {
     this.#socket = socket;
     this.#options = options;
     // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
-    this.#writer = new FrameWriter(socket, LIMITS.turnBytes, true, host.clock);
+    this.#writer = new FrameWriter(socket, host.clock, LIMITS.turnBytes, true);
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());

@@ -10,9 +10,7 @@ import { sameUrl } from '../../../base/same-url.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import type { PeerConnectionStatus, RaftTransport } from '../../replica/ports.ts';
-import { REAL_DIAL_HOST } from '../connect.ts';
 import type { PeerRoute } from '../handshake-authenticator.ts';
-import { onClientWork } from '../long-turn.ts';
 import { flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { FrameSocket } from '../socket.ts';
@@ -31,8 +29,7 @@ export interface DiskGate extends DiskHandshake {
 }
 
 export interface PeerTransportOptions {
-  /** Default: real sockets and real time. */
-  readonly host?: PeerHost;
+  readonly host: PeerHost;
   readonly disks?: DiskGate;
   readonly self: NodeId;
   readonly clusterId: string;
@@ -105,7 +102,7 @@ export class PeerTransport implements RaftTransport {
 
   constructor(options: PeerTransportOptions) {
     this.#options = options;
-    this.#host = options.host ?? { ...REAL_DIAL_HOST, onClientWork };
+    this.#host = options.host;
     this.#clock = this.#host.clock;
     const { disks, onMessage, peers } = options;
     this.#votes = new VoteHold(disks === undefined ? [] : peers.map(({ id }) => id), (message) => {

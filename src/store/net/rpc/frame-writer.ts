@@ -2,7 +2,7 @@
  * Sends text frames. All frames written in one turn of the event loop are sent in one system call, and combined into as
  * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
  */
-import { type Clock, realClock } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { noteClientWork } from '../long-turn.ts';
 import type { FrameSocket } from '../socket.ts';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
@@ -52,7 +52,7 @@ export class FrameWriter {
   #units = 0;
 
   /** Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event loop. */
-  constructor(socket: FrameSocket, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false, clock: Clock = realClock) {
+  constructor(socket: FrameSocket, clock: Clock, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false) {
     this.#clock = clock;
     this.#socket = socket;
     this.#turnUnits = turnUnits;

@@ -7,7 +7,7 @@
  */
 
 import { JSONRPCClient, type JSONRPCErrorResponse, type JSONRPCRequest, type JSONRPCResponse } from 'json-rpc-2.0';
-import { type Clock, realClock } from '../../../base/clock.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { ErrorData, ErrorKind } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { JsonRpcResponse } from '../../wire/guard.ts';
@@ -40,7 +40,7 @@ export class OutgoingCalls {
   #cancelTimer = (): void => {};
 
   /** `send` sends the text of a call. It returns null, or the reason why the call was not sent. */
-  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock = realClock) {
+  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock) {
     this.#clock = clock;
     this.#send = send;
   }

@@ -37,8 +37,7 @@ export type NetworkLogger = (
 
 export interface RpcSocketOptions {
   readonly role: RemoteEndpointRole;
-  /** Default: the real one. */
-  readonly clock?: Clock;
+  readonly clock: Clock;
   readonly peer?: NodeId;
   readonly callerName?: string;
   /** Absent unless the other end is an application. */

@@ -8,7 +8,6 @@
 
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../base/brand.ts';
-import { realClock } from '../../../base/clock.ts';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
@@ -51,7 +50,7 @@ export class RpcSocket {
   #refusal: { readonly kind: ErrorKind; readonly onRefused: () => void } | null = null;
 
   constructor(socket: FrameSocket, options: RpcSocketOptions) {
-    const { handlers, admission, log, onBug, role, peer = null, clock = realClock } = options;
+    const { handlers, admission, log, onBug, role, peer = null, clock } = options;
     this.#socket = socket;
     this.#options = options;
     this.role = role;
@@ -59,7 +58,7 @@ export class RpcSocket {
     this.callerName = options.callerName ?? null;
     this.link = options.link ?? null;
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
-    this.#writer = new FrameWriter(socket);
+    this.#writer = new FrameWriter(socket, clock);
     this.#calls = new OutgoingCalls((call) => this.#sendCall(call), clock);
     this.#dispatcher = new CallDispatcher({
       handlers,

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { realClock } from '../../../../src/base/clock.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { ReadPacer } from '../../../../src/store/net/api/read-pacer.ts';
 
@@ -11,7 +12,7 @@ afterEach(() => {
 
 describe('the read pacer', () => {
   it('builds one large response in a turn, and lets connections take turns', async () => {
-    const { run } = new ReadPacer();
+    const { run } = new ReadPacer(realClock);
     const readers = { a: connection(), b: connection() };
     let order = '';
     const reads = (['a', 'a', 'a', 'b'] as const).map((name) =>
@@ -30,13 +31,13 @@ describe('the read pacer', () => {
 
   it('schedules nothing for a small read', () => {
     vi.useFakeTimers();
-    expect(new ReadPacer().run(connection(), () => 1)).toBe(1);
+    expect(new ReadPacer(realClock).run(connection(), () => 1)).toBe(1);
     expect(vi.getTimerCount()).toBe(0);
   });
 
   it('delays only the reads of a full connection, until it has room, closes or has read nothing for long', async () => {
     vi.useFakeTimers();
-    const { run } = new ReadPacer();
+    const { run } = new ReadPacer(realClock);
     const [slow, closed, stuck] = [connection(2 ** 21), connection(2 ** 21), connection(2 ** 21)];
     const answer = vi.fn(() => 1);
     const reads = Promise.allSettled([slow, closed, stuck, connection()].map((each) => run(each, answer)));

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
+import { realClock } from '../../../../src/base/clock.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { getChangedKey, type KeyChange } from '../../../../src/store/kv/change.ts';
@@ -141,7 +142,7 @@ describe('a watch', () => {
       fc.property(fc.array(step, { maxLength: 80 }), wanted, fc.boolean(), fc.nat({ max: 10 }), (steps, what, prevKv, before) => {
         const world = new World();
         for (let i = 0; i < before; i += 1) world.put('a', String(i));
-        const watches = new WatchRegistry(world);
+        const watches = new WatchRegistry(world, realClock);
         let connection = new Connection();
         const heard: Notice['events'] = [];
         let upTo = Math.floor(before / 2);
@@ -196,7 +197,7 @@ describe('a watch', () => {
   it('ends with COMPACTED when the history has gone past what its watcher reads', () => {
     vi.useFakeTimers();
     const world = new World(10);
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     watches.open(connection, { key: 'a' });
     connection.bufferedBytes = 2 ** 21;
@@ -215,7 +216,7 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World(10);
     for (let i = 0; i < 20; i += 1) world.put('a');
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     const open = (fromRevision: number) => () => watches.open(connection, { key: 'a', fromRevision });
     expect(open(10)).toThrow(
@@ -235,7 +236,7 @@ describe('a watch', () => {
     const world = new World(10_000);
     for (let i = 0; i < 6_000; i += 1) world.put(`k${i % 3}`, 'v'.repeat(300));
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { prefix: '', fromRevision: 1 });
+    new WatchRegistry(world, realClock).open(connection, { prefix: '', fromRevision: 1 });
     vi.advanceTimersByTime(200);
     expect(connection.events(1).map((event) => event.revision)).toEqual(Array.from({ length: 6_000 }, (_, i) => i + 1));
     expect(Math.max(...connection.notices.map(({ events }) => events.length))).toBe(LIMITS.watchEvents);
@@ -252,7 +253,7 @@ describe('a watch', () => {
     world.apply(transaction(keysOf(2 * LIMITS.watchEvents + 1)));
     world.put('k');
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { prefix: 'k', fromRevision: 1 });
+    new WatchRegistry(world, realClock).open(connection, { prefix: 'k', fromRevision: 1 });
     vi.advanceTimersByTime(200);
     const { watchEvents: most } = LIMITS;
     const told = connection.notices.map(({ events, revision }) => [events.length, events[0]?.revision, revision]);
@@ -279,7 +280,7 @@ describe('a watch', () => {
     world.apply({ type: 'transaction', compares: [], success, failure: [], request });
     world.put('a');
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { prefix: '', fromRevision: 1 });
+    new WatchRegistry(world, realClock).open(connection, { prefix: '', fromRevision: 1 });
     vi.advanceTimersByTime(1);
     expect(connection.notices.map(({ events }) => events.length)).toEqual([4, 1]);
   });
@@ -292,7 +293,7 @@ describe('a watch', () => {
     world.apply(transaction(['a', 'b']));
     world.put('q');
     world.apply(transaction(['x', 'y']));
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     connection.hasAnnouncedFeatures = false;
     watches.open(connection, { watch: 1, prefix: 'a', fromRevision: 1 });
@@ -321,7 +322,7 @@ describe('a watch', () => {
   it('ends before anything is told by a node whose data are found to be wrong, and none begins there', () => {
     const world = new World();
     const connection = new Connection();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     watches.open(connection, { prefix: '' });
     world.unfit = new RpcError('NO_QUORUM', { detail: 'n1 does not serve' });
     world.put('a', 'wrong');
@@ -340,7 +341,7 @@ describe('a watch', () => {
     world.put('a', huge);
     world.put('a', huge);
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { key: 'a', fromRevision: 1, prevKv: true });
+    new WatchRegistry(world, realClock).open(connection, { key: 'a', fromRevision: 1, prevKv: true });
     vi.advanceTimersByTime(1);
     expect(connection.events(1).map((event) => 'prevKv' in event)).toEqual([true, false]);
     expect(Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length))).toBeLessThan(LIMITS.replyFrameBytes);
@@ -350,7 +351,7 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World();
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { key: 'quiet' });
+    new WatchRegistry(world, realClock).open(connection, { key: 'quiet' });
     for (let i = 0; i < 25; i += 1) {
       world.put('noisy');
       world.turn();
@@ -365,7 +366,7 @@ describe('a watch', () => {
   it('gets its progress in turns with thousands of other connections', () => {
     vi.useFakeTimers();
     const world = new World();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connections = Array.from({ length: 1_000 }, () => new Connection());
     for (const connection of connections) watches.open(connection, { key: 'quiet' });
     for (let i = 0; i < 3; i += 1) world.put('noisy');
@@ -382,7 +383,7 @@ describe('a watch', () => {
   it('shares its progress with the other idle watches of a client that accepts it', () => {
     vi.useFakeTimers();
     const world = new World();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const [ours, older, full] = [new Connection(), new Connection(), new Connection()];
     ours.sharesNotices = full.sharesNotices = true;
     full.bufferedBytes = LIMITS.fullConnectionBytes + 1;
@@ -405,7 +406,7 @@ describe('a watch', () => {
   it('shares its events with the watches of its connection that have the same range, options and position', () => {
     vi.useFakeTimers();
     const world = new World();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const [ours, older] = [new Connection(), new Connection()];
     ours.sharesNotices = true;
     world.put('k');
@@ -429,7 +430,7 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World();
     world.machine.limitHistory({ changes: 10, units: 100 });
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     watches.open(connection, { prefix: 'k' });
     for (let i = 0; i < 50; i += 1) watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
@@ -447,7 +448,7 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World(10_000);
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { key: 'a' });
+    new WatchRegistry(world, realClock).open(connection, { key: 'a' });
     connection.bufferedBytes = 2 ** 21;
     for (let i = 0; i < 5_000; i += 1) world.put(i % 2 === 0 ? 'b' : 'a');
     world.turn();
@@ -474,7 +475,7 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World(2);
     const connection = new Connection();
-    new WatchRegistry(world).open(connection, { key: 'a' });
+    new WatchRegistry(world, realClock).open(connection, { key: 'a' });
     happen(world);
     world.turn();
     expect(connection.notices).toMatchObject([{ events: [], revision: 0, ended: { kind: 'COMPACTED' } }]);
@@ -483,7 +484,7 @@ describe('a watch', () => {
   it('ends when its node has heard no leader for long', () => {
     vi.useFakeTimers();
     const world = new World();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     watches.open(connection, { key: 'a' });
     world.leads = null;
@@ -499,7 +500,7 @@ describe('a watch', () => {
   });
 
   it('has a number of its own, and there are only so many', () => {
-    const watches = new WatchRegistry(new World());
+    const watches = new WatchRegistry(new World(), realClock);
     const connection = new Connection();
     expect(watches.open(connection, { key: 'a', watch: 2 }).watch).toBe(2);
     expect(() => watches.open(connection, { key: 'a', watch: 2 })).toThrow(RpcError);
@@ -515,7 +516,7 @@ describe('a watch', () => {
   it('gets a large revision from the turn after the one that applied it', async () => {
     const world = new World(10_000);
     for (let at = 0; at < 2_000; at += 1) world.put(`${at}`);
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     const { watch } = watches.open(connection, { key: '7' });
     await new Promise(setImmediate);
@@ -528,7 +529,7 @@ describe('a watch', () => {
 
   it('that was ended hears nothing more', () => {
     const world = new World();
-    const watches = new WatchRegistry(world);
+    const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     const { watch } = watches.open(connection, { key: 'a' });
     watches.close(connection, watch);

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { realClock } from '../../../../src/base/clock.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { ClientFilter } from '../../../../src/store/fault/client-filter.ts';
@@ -13,7 +14,7 @@ afterEach(() => void vi.useRealTimers());
 
 function node(leases = new Set<string>()) {
   const faults = new ClientFilter(createSeededRandom(1));
-  const table = new ClientTable(faults, (lease) => leases.has(lease));
+  const table = new ClientTable(faults, (lease) => leases.has(lease), realClock);
   const set = (...effects: ClientFaultEffect[]): void =>
     faults.set(effects.map((effect) => ({ id: '1', client: 'web', nodes: [], until: null, ...effect })));
   const connect = (name = 'web') => {

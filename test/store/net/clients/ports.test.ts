@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished }
 import { WebSocket } from 'ws';
 import { type ClientFaultEffect, LOST_REPLIES_FOLDER } from '../../../../src/store/fault/plan.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../../../src/store/net/clients/client-name.ts';
-import { connectRpcSocket } from '../../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 
 const nodes = new EtcdNodes();
@@ -29,7 +29,11 @@ async function inject(client: string | null, ...effects: ClientFaultEffect[]): P
 
 async function connect(at: number, headers: Record<string, string>, onEvent: (params: unknown) => void = () => {}) {
   const handlers = new Map([['kv.event', onEvent]]);
-  const socket = await connectRpcSocket({ url: nodes.urlOf(at), token: tokenOf('client'), headers }, { handlers, log: () => {} });
+  const socket = await connectRpcSocket(
+    { url: nodes.urlOf(at), token: tokenOf('client'), headers },
+    { handlers, log: () => {} },
+    REAL_DIAL_HOST,
+  );
   onTestFinished(() => socket.terminate());
   return socket;
 }

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asMillis } from '../../../../src/base/brand.ts';
+import { realClock } from '../../../../src/base/clock.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { pause } from '../../../../src/base/wait.ts';
 import { ClientFilter } from '../../../../src/store/fault/client-filter.ts';
@@ -9,7 +10,7 @@ import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
 import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
 
-const clients = new ClientTable(new ClientFilter(createSeededRandom(1)), () => false);
+const clients = new ClientTable(new ClientFilter(createSeededRandom(1)), () => false, realClock);
 
 /** A connection to a node that runs one call at a time, on fake timers. */
 function connectToBusyNode() {

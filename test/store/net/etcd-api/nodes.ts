@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { expect } from 'vitest';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
-import { connectRpcSocket } from '../../../../src/store/net/connect.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../../../src/store/node/start-node.ts';
 import { EtcdGrpc } from '../../../support/etcd-grpc.ts';
@@ -89,7 +89,11 @@ export class EtcdNodes {
   /** A call of the store's own protocol. */
   async own(at: number, method: string, params: object): Promise<unknown> {
     const url = this.urlOf(at);
-    const socket = await connectRpcSocket({ url, token: tokenOf('admin') }, { handlers: new Map(), log: () => {} });
+    const socket = await connectRpcSocket(
+      { url, token: tokenOf('admin') },
+      { handlers: new Map(), log: () => {} },
+      REAL_DIAL_HOST,
+    );
     return socket.request(method, params).finally(() => socket.terminate());
   }
 

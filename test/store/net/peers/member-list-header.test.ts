@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
+import { REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { onClientWork } from '../../../../src/store/net/long-turn.ts';
 import { decodeMemberListHttpHeader, encodeMemberListHttpHeader } from '../../../../src/store/net/peers/member-list-header.ts';
 import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import type { VoterList } from '../../../../src/store/raft/member-list.ts';
@@ -43,6 +45,7 @@ async function meet(id: NodeId, own: VoterList | null, others: VoterList | null)
       onPeerMembers: (peer, voters) => heard.push([peer, voters]),
       onMessage: () => {},
       onPeerOpen: () => resolve('open'),
+      host: { ...REAL_DIAL_HOST, onClientWork },
     });
     stops.push(() => transport.close());
     transport.start();

@@ -1,8 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../../src/base/brand.ts';
+import { realClock } from '../../../../src/base/clock.ts';
 import { createSeededRandom, type RandomSource } from '../../../../src/base/random.ts';
-import { dialWebSocket } from '../../../../src/store/net/connect.ts';
+import { dialWebSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake-authenticator.ts';
+import { onClientWork } from '../../../../src/store/net/long-turn.ts';
 import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
@@ -79,6 +81,7 @@ async function member(
       onReached: (peers) => told.add(`reached ${peers}`),
       onPeerClosed: (peer) => told.add(`closed ${peer}`),
       farewellMs: 50,
+      host: { ...REAL_DIAL_HOST, onClientWork },
     });
     const made = transport;
     stops.push(async () => made.close());
@@ -301,7 +304,13 @@ describe('a bad peer', () => {
     const socket = await dialWebSocket(
       { url: a.node.url, token: TOKENS.peer, headers },
       (open) =>
-        new RpcSocket(open, { role: 'peer', handlers: new Map(), log: () => {}, onClose: (code) => closed.resolve(code) }),
+        new RpcSocket(open, {
+          role: 'peer',
+          handlers: new Map(),
+          log: () => {},
+          onClose: (code) => closed.resolve(code),
+          clock: realClock,
+        }),
     );
     stops.push(async () => socket.terminate());
     return { a, socket, closed: closed.promise };

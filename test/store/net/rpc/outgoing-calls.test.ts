@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { realClock } from '../../../../src/base/clock.ts';
 import type { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { OutgoingCalls } from '../../../../src/store/net/rpc/outgoing-calls.ts';
@@ -13,7 +14,7 @@ class Connection {
   readonly calls = new OutgoingCalls((call) => {
     this.unread.push(JSON.parse(call).id);
     return null;
-  });
+  }, realClock);
 
   ask(count: number, deadlineMs = 5_000): void {
     for (let i = 0; i < count; i += 1) {
