@@ -326,7 +326,7 @@ export class Replica {
     const now = this.#options.clock.now();
     // The refusal names the member, so it must reach the caller before the deadline.
     const waitUntil = asMillis(now + Math.min(((deadline - now) * 3) / 4, FEATURE_REPORT_TIMEOUT_MS));
-    const needs = feature === null ? null : { feature, waitUntil };
+    const needs = feature === null ? null : ({ feature, waitUntil } as const);
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
     this.#calls.proposals.push({ data, deadline, done, needs, request, batch: mayShareEntry ? batch : null });
