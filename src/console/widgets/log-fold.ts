@@ -4,9 +4,9 @@ import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { countLaggingEntries, findLeaderNode, followsLeader } from '../../ops/explain/log-cells.ts';
 import { visibleNodes } from '../state/filter.ts';
+import { isCut } from '../state/node-groups.ts';
 import { normalLagOf } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
-import { isCut } from './node-groups.ts';
 
 export interface LogFold {
   /** The node whose log stands for all. */

@@ -9,11 +9,11 @@ import { clickable, dim, fitRow, plainText, type Row, rowWidth, span } from '../
 import type { Glyphs } from '../drawing/theme.ts';
 import { visibleNodes } from '../state/filter.ts';
 import { logsOf } from '../state/logs.ts';
+import { groupNodes } from '../state/node-groups.ts';
 import { normalLagOf } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { blanks } from './box.ts';
 import { drawLogBlocks, type LogScene } from './log-blocks.ts';
-import { groupNodes } from './node-groups.ts';
 import { countVotes, nodeState } from './node-state.ts';
 import { cursorAndMark, nodeLabel } from './nodes.ts';
 

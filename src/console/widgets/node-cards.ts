@@ -14,9 +14,9 @@ import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { electionTimer } from '../state/liveness.ts';
+import { groupNodes, isCut, type NodeGroup } from '../state/node-groups.ts';
 import { whyWritesStop } from '../state/outage.ts';
 import { beside, blanks, drawBox, firstFitting, shapesOf } from './box.ts';
-import { groupNodes, isCut, type NodeGroup } from './node-groups.ts';
 import { countVotes, faultWord, formatTally, nodeState } from './node-state.ts';
 
 export interface NodesScene {

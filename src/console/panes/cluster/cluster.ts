@@ -19,13 +19,13 @@ import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { NODE_FILTER, nodeList, visibleNodes } from '../../state/filter.ts';
 import { loadLogs, newestRanges } from '../../state/logs.ts';
+import { groupNodes } from '../../state/node-groups.ts';
 import type { List, View } from '../../state/pane.ts';
 import { isUnderSteadyLoad } from '../../state/rate.ts';
+import { recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
-import { groupNodes } from '../../widgets/node-groups.ts';
 import { renderClusterOverview } from './overview.ts';
-import { recentKeysDueInMs, requestRecentKeys } from './recent-keys.ts';
 
 /** The cursor moves in the order of the cards. */
 function cardList(state: State): List {

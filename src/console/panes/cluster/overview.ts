@@ -8,6 +8,7 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { normalLagOf } from '../../state/rate.ts';
+import { recentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
@@ -18,6 +19,7 @@ import {
   SHORT_TIMELINE_ROWS,
   TIMELINE_ROWS,
 } from '../../widgets/history-panels.ts';
+import { countKeyRows, renderRecentKeys } from '../../widgets/keys-panel.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { findLogFold, type LogFold } from '../../widgets/log-fold.ts';
 import { drawFoldedLogs, drawLogs } from '../../widgets/log-panel.ts';
@@ -25,8 +27,6 @@ import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 import { drawPlotPanels, MIN_PLOT_ROWS } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
-import { recentKeys } from './recent-keys.ts';
-import { countKeyRows, renderRecentKeys } from './recent-keys-panel.ts';
 
 type Rows = readonly Row[];
 

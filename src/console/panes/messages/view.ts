@@ -10,13 +10,13 @@ import { clickable, dim, fitRows, highlight, type Row, span, textRow } from '../
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
+import { groupNodes } from '../../state/node-groups.ts';
 import type { State } from '../../state/state.ts';
 import { beside, drawBox, firstFitting } from '../../widgets/box.ts';
 import { drawHistoryPanels, TIMELINE_ROWS } from '../../widgets/history-panels.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { layOutLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
-import { groupNodes } from '../../widgets/node-groups.ts';
 import { drawDiagram } from './diagram.ts';
 import { cursorOf, hasMessageFocus, listTraceLines, type TraceLine, traceView } from './lines.ts';
 import { explainLine } from './text.ts';

@@ -1,17 +1,17 @@
 /** Draws the most recently changed keys. In an empty store it names the keys to try. */
 
-import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
-import { summarizeValue } from '../../drawing/json-rows.ts';
-import { panelTitle } from '../../drawing/panel.ts';
-import { clickable, type Row, span, textRow } from '../../drawing/rows.ts';
-import { type Columns, column, rightColumn, table } from '../../drawing/table.ts';
-import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
-import { readOnlyReason, type State } from '../../state/state.ts';
-import { isTrafficKey } from '../../state/traffic-generator.ts';
-import { findKeySource, recentKeys } from './recent-keys.ts';
+import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { summarizeValue } from '../drawing/json-rows.ts';
+import { panelTitle } from '../drawing/panel.ts';
+import { clickable, type Row, span, textRow } from '../drawing/rows.ts';
+import { type Columns, column, rightColumn, table } from '../drawing/table.ts';
+import type { Glyphs } from '../drawing/theme.ts';
+import { keyFor } from '../input/keymap.ts';
+import { findKeySource, recentKeys } from '../state/recent-keys.ts';
+import { readOnlyReason, type State } from '../state/state.ts';
+import { isTrafficKey } from '../state/traffic-generator.ts';
 
 /** The keys of the console's own traffic share one row, and only get it if the user's keys leave room. */
 export const countKeyRows = (rows: readonly KeyValue[]): number => rows.filter(({ key }) => !isTrafficKey(key)).length + 1;

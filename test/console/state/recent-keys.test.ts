@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asRevision } from '../../../../src/base/brand.ts';
-import { RpcError } from '../../../../src/base/errors.ts';
-import { KvClient, type PutOrDeleteEvent } from '../../../../src/client/kv-client.ts';
-import { loadRecentKeys, type RecentKeysRequest, recentKeys } from '../../../../src/console/panes/cluster/recent-keys.ts';
-import type { State } from '../../../../src/console/state/state.ts';
-import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
-import { ConsoleSession } from '../../../support/console-session.ts';
-import { consoleState, send } from '../../../support/console-state.ts';
-import { FakeStore, fakeBackend } from '../../../support/fake-kv.ts';
-import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+import { asNodeId, asRevision } from '../../../src/base/brand.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import { KvClient, type PutOrDeleteEvent } from '../../../src/client/kv-client.ts';
+import { loadRecentKeys, type RecentKeysRequest, recentKeys } from '../../../src/console/state/recent-keys.ts';
+import type { State } from '../../../src/console/state/state.ts';
+import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { ConsoleSession } from '../../support/console-session.ts';
+import { consoleState, send } from '../../support/console-state.ts';
+import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** A store of 500 keys, written in descending order. Its watch replays the history and then waits, as a real one does. */
 function largeStore(compactedBelow = 0) {

@@ -1,17 +1,17 @@
 /** Loads the most recently changed keys. */
 
-import type { NodeId } from '../../../base/brand.ts';
-import { ClusterError } from '../../../base/cluster-error.ts';
-import { RpcError } from '../../../base/errors.ts';
-import type { KvClient } from '../../../client/kv-client.ts';
-import { atRevision } from '../../../ops/cluster/recording/past-keys.ts';
-import { findLeaderNode, lacksMetrics } from '../../../ops/explain/log-cells.ts';
-import type { KeyValue } from '../../../store/kv/commands.ts';
-import { canReadKeys } from '../../state/key-moment.ts';
-import { describeReadError, type Loading, load, NOT_LOADED, READ_DEADLINE_MS } from '../../state/load.ts';
-import { isUnderSteadyLoad } from '../../state/rate.ts';
-import { slot } from '../../state/slot.ts';
-import type { State } from '../../state/state.ts';
+import type { NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
+import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { canReadKeys } from './key-moment.ts';
+import { describeReadError, type Loading, load, NOT_LOADED, READ_DEADLINE_MS } from './load.ts';
+import { isUnderSteadyLoad } from './rate.ts';
+import { slot } from './slot.ts';
+import type { State } from './state.ts';
 
 /** The node whose keys the overview shows, as its status describes it. */
 interface KeySource {
