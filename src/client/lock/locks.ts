@@ -31,6 +31,11 @@ export interface LockOptions extends ClaimOptions {
   readonly owner?: string;
 }
 
+interface AcquireOptions extends ClaimOptions {
+  /** Without a deadline, the call waits out an outage only after it has joined the queue behind a holder. */
+  readonly needsQuorumAtStart?: boolean;
+}
+
 /** A lock or leadership did not become free before the deadline. */
 export class ClaimTimeoutError extends SerializableError {
   override readonly name = 'TimeoutError';
@@ -111,7 +116,7 @@ export class Locks {
   }
 
   /** Resolves once this process owns the name. The claim keeps its place through outages for as long as its lease lives. */
-  async acquire(name: string, value: KvValueInput, options: ClaimOptions): Promise<OwnedName> {
+  async acquire(name: string, value: KvValueInput, options: AcquireOptions): Promise<OwnedName> {
     const owned = await this.#claim(name, value, options, options.deadlineMs !== 0);
     if (owned === null) throw new ClaimTimeoutError(`'${name}' is not free`);
     return owned;
@@ -127,7 +132,7 @@ export class Locks {
     return this.#renewer.close();
   }
 
-  async #claim(name: string, value: KvValueInput, options: ClaimOptions, joinsQueue: boolean): Promise<OwnedName | null> {
+  async #claim(name: string, value: KvValueInput, options: AcquireOptions, joinsQueue: boolean): Promise<OwnedName | null> {
     const { clock } = this.#kv.runtime;
     const { signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
     const deadlineMs = checkDuration('deadlineMs', options.deadlineMs ?? 0) || Number.POSITIVE_INFINITY;
@@ -135,10 +140,13 @@ export class Locks {
     const hasDeadline = Number.isFinite(deadlineMs);
     // A call that neither joins the queue nor has a deadline ends with the first step that fails.
     const persists = joinsQueue || Boolean(options.deadlineMs);
+    let isStarting = options.needsQuorumAtStart === true && !hasDeadline;
     const persist: Wait['persist'] = (ended, step) => {
       const startedAt = clock.now();
       const warn = (error: Error): void => warnOfClaimOutage(this.#kv, name, clock.now() - startedAt, error);
-      return persists ? retryUntilAborted(this.#kv, ended, step, hasDeadline ? undefined : warn) : step();
+      return persists && (wait.isQueued || !isStarting)
+        ? retryUntilAborted(this.#kv, ended, step, hasDeadline ? undefined : warn)
+        : step();
     };
     const wait: Wait = { name, value, joinsQueue, signal: stop.signal, persist, isQueued: false };
     const timeout = new ClaimTimeoutError();
@@ -149,6 +157,7 @@ export class Locks {
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
       for (;;) {
+        isStarting &&= !wait.isQueued;
         wait.isQueued = false;
         const grant = (): Promise<KeptLease> =>
           this.#renewer.grant(ttlMs, { signal: stop.signal, isBackground: true }, defaultMs);

@@ -24,7 +24,7 @@ export function warnOfClaimOutage(client: Pick<KvClient, 'runtime'>, name: strin
     `raftkv-tui: '${name}' has waited for the cluster for ${Math.round(outageMs / 1_000)} s: ${cause.message}`,
     {
       code: 'RAFTKV_LOCK_OUTAGE',
-      detail: 'The call keeps retrying. Pass deadlineMs to limit the wait.',
+      detail: 'The call keeps retrying. To limit the wait, pass deadlineMs, or --deadline to a command.',
     },
   );
 }

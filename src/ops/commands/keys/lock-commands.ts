@@ -34,7 +34,7 @@ const PROGRAM: CommandParamSpec = {
 };
 const FLAGS = {
   ttl: ttlFlag('the TTL: how long it stays held after its holder dies').default('10s'),
-  deadline: flag.duration('give up waiting after this time (default: never)'),
+  deadline: flag.duration('wait this long for the holder or for a quorum (default: only for the holder, without a limit)'),
   try: flag.switch('do not wait; exit with 4 if it is already held'),
   leaveBackground: flag.switch('release it when the program ends, and leave its background processes running'),
 };
@@ -110,7 +110,9 @@ async function ownName(
   try {
     if (!args.flags.try) void reportOwner(context, store, name, waiting.signal);
     const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
-    const owned = await locks.acquire(name, value, { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal });
+    // Commands that cron starts during an outage must not pile up.
+    const options = { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal, needsQuorumAtStart: true };
+    const owned = await locks.acquire(name, value, options);
     waiting.abort();
     return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
   } catch (error) {
