@@ -16,6 +16,7 @@ async function follow(kv, cache, continuesList) {
         else cache.delete(event.key);
       }
     } catch (error) {
+      if (error.data?.reason === 'client-closed') return;
       // After COMPACTED or an outage, the keys are listed again.
       if (error.outcome === undefined) throw error;
     }

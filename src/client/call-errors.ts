@@ -1,4 +1,5 @@
 /** The errors with which the client's calls end. */
+import type { Clock } from '../base/clock.ts';
 import { RpcError } from '../base/errors.ts';
 import type { WriteRetry } from '../base/write-retry.ts';
 
@@ -77,7 +78,23 @@ export interface ErrorWithRetry<Result = unknown> extends RpcError {
   retry: (...options: Parameters<WriteRetry>) => Promise<Result>;
 }
 
-/** Whether `error` comes from a write that may have been applied, and has the `retry()` that finishes it. */
+const finalErrors = new WeakSet<RpcError>();
+
+/** Notes the error of a `retry()`. Once that has found its session gone, no further one can succeed. */
+export function noteFailedRetry(error: unknown): unknown {
+  if (error instanceof RpcError && error.kind === 'SESSION_EXPIRED') finalErrors.add(error);
+  return error;
+}
+
+/** For a call that can fail without waiting for anything. A loop that repeats it would keep timers and sockets from running. */
+export function failInNextTurn(clock: Clock, error: unknown): Promise<never> {
+  return new Promise((_, reject) => clock.nextTurn(() => reject(error)));
+}
+
+/**
+ * Whether `error` comes from a write that may have been applied, and has the `retry()` that finishes it. It is false once a
+ * `retry()` has failed for good, although the outcome may still be unknown.
+ */
 export function hasRetry<Result = unknown>(error: unknown): error is ErrorWithRetry<Result> {
-  return error instanceof RpcError && error.retry !== undefined;
+  return error instanceof RpcError && error.retry !== undefined && !finalErrors.has(error);
 }

@@ -16,7 +16,7 @@ import { parseNotificationParams, parseRpcParams, parseRpcResult } from '../stor
 import type { RpcMethodName, RpcMethodResult } from '../store/wire/methods.ts';
 import type { AdminRpcMethodResults, ListedMember } from './admin-results.ts';
 import { changesMembers, isStale, type Route, type RouteOptions, routeOf } from './call.ts';
-import { closedError, forCaller } from './call-errors.ts';
+import { closedError, failInNextTurn, forCaller } from './call-errors.ts';
 import { Caller, type ClientCall } from './caller.ts';
 import type { NodeDialer } from './connection.ts';
 import { ConnectionPool, type NodeEndpoint } from './connection-pool.ts';
@@ -162,7 +162,7 @@ export class ClusterClient extends KvClient {
    * whenever another write comes first. It returns the new value, null to delete the key, or undefined to leave it as it is.
    */
   update(key: string, change: KeyUpdate, options: CallOptions = {}): Promise<Updated> {
-    if (this.#refusesWrites) return Promise.reject(closedError());
+    if (this.#refusesWrites) return failInNextTurn(this.runtime.clock, closedError());
     return this.#updater.update(key, change, options);
   }
 
@@ -349,7 +349,7 @@ export class ClusterClient extends KvClient {
     if (route !== 'write') return this.#request(method, params as object, route, options, changesMembers(method));
     if (this.#opensNoSession) return this.#request(method, params as object, route, options, true);
     const isNew = method !== 'lease.revoke' && options.isPending !== true;
-    if (this.#refusesWrites && isNew) return Promise.reject(closedError());
+    if (this.#refusesWrites && isNew) return failInNextTurn(this.runtime.clock, closedError());
     return this.#writer.write(method, params as object, options, this.#watches.starting);
   }
 
@@ -365,6 +365,7 @@ export class ClusterClient extends KvClient {
     try {
       return parseRpcResult(method, await this.#caller.run(call));
     } catch (error) {
+      if (this.#pool.closed) return failInNextTurn(this.runtime.clock, forCaller(error));
       throw forCaller(error);
     }
   }

@@ -28,8 +28,36 @@ it.each(['put', 'update', 'release'] as const)('says that the retry() of a %s is
     if (!hasRetry(error)) throw error;
     kv.close();
     await expect(error.retry()).rejects.toMatchObject({ kind: 'SESSION_EXPIRED', data: { reason: 'client-closed' } });
+    expect(await error.retry().catch(hasRetry)).toBe(false);
   }),
 );
+
+it('lets other work run before a hopeless call fails, so that a loop around it cannot freeze the process', () =>
+  VirtualClients.run(async (kv, world) => {
+    const yields = async (call: () => Promise<unknown>): Promise<boolean> => {
+      let hasRun = false;
+      kv.runtime.clock.nextTurn(() => {
+        hasRun = true;
+      });
+      await world.failureOf(call());
+      return hasRun;
+    };
+    world.cut();
+    const { error } = await world.failureOf(kv.put('k', 'v'));
+    if (!hasRetry(error)) throw error;
+    expect(await yields(() => error.retry({ signal: AbortSignal.abort() }))).toBe(true);
+    kv.close();
+    const calls = [
+      () => error.retry(),
+      () => kv.range({ prefix: 'k' }),
+      () => kv.put('k', 'v'),
+      () => kv.update('k', () => 'v'),
+      () => kv.lock('job'),
+      () => kv.mirror('k'),
+      () => kv.watch({ key: 'k', fromRevision: 1 })[Symbol.asyncIterator]().next(),
+    ];
+    for (const call of calls) expect(await yields(call), String(call)).toBe(true);
+  }));
 
 it('claims no outcome for an end() that could not release a lock, and puts the message of each error in its JSON', () =>
   VirtualClients.run(async (kv, world) => {

@@ -2,7 +2,7 @@
 
 import { type CancelTimer, type Clock, sleep } from '../../base/clock.ts';
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
-import { forCaller } from '../call-errors.ts';
+import { CLIENT_CLOSED, failInNextTurn, forCaller, hasReason } from '../call-errors.ts';
 import { runCallback } from '../callbacks.ts';
 import { refuseIfGone } from '../cluster-pin.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
@@ -104,6 +104,7 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
 
   async throw(error: unknown): Promise<never> {
     await this.return();
+    if (hasReason(error, CLIENT_CLOSED)) return failInNextTurn(this.#clock, error);
     throw error;
   }
 

@@ -8,7 +8,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
 import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
-import { forCaller, hasReason, retryAfterCloseError, SUPERSEDED } from '../call-errors.ts';
+import { failInNextTurn, forCaller, hasReason, noteFailedRetry, retryAfterCloseError, SUPERSEDED } from '../call-errors.ts';
 import type { Caller } from '../caller.ts';
 import { ClientDeadline } from '../deadline.ts';
 import type { CallOptions, RetriedWrite } from '../kv-client.ts';
@@ -76,6 +76,8 @@ export class ExactlyOnceWriter {
       if (after !== null) await time.deadline.within(after);
       return (await write.run(time)) as RpcMethodResult<M>;
     } catch (error) {
+      if (this.#context.caller.isClosed && error instanceof RpcError && error.outcome === 'definite')
+        return failInNextTurn(this.#context.runtime.clock, forCaller(error));
       if (isBackground) throw forCaller(error);
       if (error instanceof RpcError && error.outcome === 'unknown') {
         // The program had moved on from a write whose outcome the client had found out by itself before this call.
@@ -139,7 +141,8 @@ export class ExactlyOnceWriter {
       return await write.retry(time);
     } catch (error) {
       const isHopeless = this.#context.caller.isClosed && write.isInDoubt;
-      throw forCaller(isHopeless ? retryAfterCloseError() : error, (retrying) => this.#retry(write, retrying));
+      const failure = forCaller(isHopeless ? retryAfterCloseError() : error, (retrying) => this.#retry(write, retrying));
+      return failInNextTurn(this.#context.runtime.clock, noteFailedRetry(failure));
     } finally {
       if (!write.isInDoubt) this.#unreported.delete(write);
       this.#endCall();
