@@ -2,10 +2,12 @@
  * Reads JSON part by part: an object of keys and values, an array of records, and the dumps of etcdctl and consul. A value that
  * is not a string is kept as its JSON text.
  */
+
 import { isUtf8 } from 'node:buffer';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
+import { recordWithFields } from './encoded-value.ts';
 import { fatal, fromBase64, type Item, type Note, type Parsed, problem, record } from './items.ts';
 import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
@@ -94,11 +96,13 @@ export function parseRecord(text: string): Parsed | null {
   if (typeof parsed === 'string') return problem(parsed, guessKey(text));
   const { base64, key, value } = parsed;
   // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
-  const hasBytes = base64 !== undefined && (value === undefined || value === '');
+  const hasBytes = base64 !== undefined && typeof base64 !== 'boolean' && (value === undefined || value === '');
   if (key === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', key);
   if (typeof key !== 'string') return problem('"key" is not a string');
-  if (!hasBytes)
-    return record(key, typeof value === 'string' ? value : sourceOf(text, 'value'), unknownFields(parsed, ['key', 'value']));
+  if (!hasBytes) {
+    const fields = Object.entries(parsed).filter(([name]) => name !== 'key' && name !== 'value');
+    return recordWithFields(key, typeof value === 'string' ? value : sourceOf(text, 'value'), fields);
+  }
   const bytes = fromBase64(base64);
   return bytes === null
     ? problem('"base64" is not base64', key)

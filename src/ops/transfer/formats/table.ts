@@ -1,5 +1,7 @@
 /** Converts the rows of a CSV or TSV table to records. */
+
 import { compareKeys } from '../../../store/kv/key-order.ts';
+import { recordWithFields } from './encoded-value.ts';
 import {
   type Cells,
   type Header,
@@ -16,8 +18,8 @@ import {
   type TableOptions,
   type TableSample,
 } from './header.ts';
-import { fatal, type Parsed, type Problem, problem, record } from './items.ts';
-import { dropped, type Remark, remarkIf } from './remarks.ts';
+import { fatal, type Parsed, type Problem, problem } from './items.ts';
+import { type Remark, remarkIf } from './remarks.ts';
 import { looksProtected, MARK_COLUMN, unprotect } from './spreadsheet.ts';
 
 /** Readers stop splitting a row after this many cells, since even empty ones take memory. Spreadsheets have 16,384. */
@@ -102,13 +104,15 @@ export class Table {
       this.#rows === 1 &&
       this.#options.headerRows === null &&
       (isOdd || value === '' || !this.#mayBeExport || hintsAtHeader(key, value));
-    return record(key, value, [
+    const fields = header.names.flatMap((name, i) =>
+      (row[i] ?? '') === '' || used.includes(i) ? [] : [[name, row[i]] as const],
+    );
+    return recordWithFields(key, value, fields, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
       ...remarkIf(this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected), 'apostrophe', key),
       ...remarkIf(this.#mayFollowRecord(key), 'header'),
       ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
-      ...dropped(header.names.filter((_, i) => (row[i] ?? '') !== '' && !used.includes(i))),
     ]);
   }
 }
