@@ -37,9 +37,9 @@ export class BuildCluster implements Measurable {
   }
 
   /** Returns the records per second that the command reports. */
-  async import(file: string): Promise<number> {
+  async import(file: string, flags: readonly string[]): Promise<number> {
     const summary = z.object({ imported: z.number(), seconds: z.number() });
-    const { imported, seconds } = summary.parse(JSON.parse(await this.#run('import', file, '--json')));
+    const { imported, seconds } = summary.parse(JSON.parse(await this.#run('import', file, ...flags, '--json')));
     return imported / seconds;
   }
 

@@ -1,9 +1,10 @@
 /**
  * The loads in which users wait, on three nodes: this build beside another one and beside etcd, as ratios of paired rounds.
  * It takes about a quarter of an hour, and needs Linux and etcd.
- * Run with: npm run bench -- goals OTHER_CLONE [--only import,memory,put,restart] [--rounds 5] [--records N] [--keys N] [--dir DIR]
+ * Run with: npm run bench -- goals OTHER_CLONE [--only PART,PART] [--rounds 5] [--records N] [--keys N] [--dir DIR]
  * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each build's own command. etcd gets
  *   them as transactions of the size of a batch, as many at a time.
+ * - transactions: the same, but this build imports with --transactions.
  * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to 1,000 keys on 16 connections.
  * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
@@ -25,7 +26,7 @@ import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow 
 import { BuildCluster } from './build-cluster.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
-  only: { type: 'string', default: 'import,memory,put,restart' },
+  only: { type: 'string', default: 'import,transactions,memory,put,restart' },
   dir: { type: 'string' },
   rounds: { type: 'string', default: '5' },
   records: { type: 'string', default: '200000' },
@@ -34,7 +35,8 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
 const [rounds, records, keys] = [Number(values.rounds), Number(values.records), Number(values.keys)];
 const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
-  import: compareImports,
+  import: () => compareImports([]),
+  transactions: () => compareImports(['--transactions']),
   memory: compareMemory,
   put: comparePuts,
   restart: compareRestarts,
@@ -53,7 +55,7 @@ const parts = values.only.split(',');
 const isUsageRight = positionals.length === 1 && parts.every((part) => Object.hasOwn(PARTS, part));
 const problem = isUsageRight
   ? etcdMissing()
-  : 'Name the folder of the other build, and only import, memory, put or restart. See --help.';
+  : 'Name the folder of the other build, and only import, transactions, memory, put or restart. See --help.';
 if (problem !== null) {
   console.error(problem);
   process.exit(2);
@@ -72,25 +74,27 @@ try {
   await cleanup.run();
 }
 
-async function compareImports(): Promise<void> {
+async function compareImports(ownFlags: readonly string[]): Promise<void> {
   const file = join(home, 'records.ndjson');
   const lines = Array.from({ length: records }, (_, at) => JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }));
   writeFileSync(file, `${lines.join('\n')}\n`);
-  const rates = await measureNewClusters((store) =>
-    store instanceof BuildCluster ? store.import(file) : importIntoEtcd(store, file),
+  const rates = await measureNewClusters((store, side) =>
+    store instanceof BuildCluster ? store.import(file, side === 'own' ? ownFlags : []) : importIntoEtcd(store, file),
   );
-  printRow(`import of ${formatFigure(records)} records, per second`, rates);
+  printRow(`${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`, rates);
 }
 
 async function compareMemory(): Promise<void> {
   printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, await measureNewClusters(measureMemory));
 }
 
-async function measureNewClusters(measure: (store: BuildCluster | Contender) => Promise<number>): Promise<Figures> {
+async function measureNewClusters(
+  measure: (store: BuildCluster | Contender, side: keyof Figures) => Promise<number>,
+): Promise<Figures> {
   const figures = noFigures();
   for (const side of inTurn(['own', 'other', 'etcd'] as const)) {
     const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
-    figures[side].push(await measure(store));
+    figures[side].push(await measure(store, side));
     await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
   }
   return figures;

@@ -22,7 +22,7 @@ const STALL_NOTICE = `The cluster has acknowledged no write for ${STALL_SECONDS}
 
 export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
   const { io, globals, flags } = invocation;
-  const { inFlight, deadline: deadlineMs } = flags;
+  const { inFlight, transactions, deadline: deadlineMs } = flags;
   const wanted = { ...readOptions(flags), flagWords: invocation.flagWords };
   const path = invocation.args[0] ?? '-';
   const interrupt = installInterruptHandler();
@@ -40,7 +40,7 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
-    const importer = new Importer(driver.kv, { inFlight, deadlineMs, signal: interrupt.signal, start, witness });
+    const importer = new Importer(driver.kv, { inFlight, transactions, deadlineMs, signal: interrupt.signal, start, witness });
     const startedAt = performance.now();
     await copy(invocation, { driver, source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
@@ -111,6 +111,8 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
   for await (const batch of reader.items(start.records > 0, work.driver.dialect)) {
     for (const item of batch) if (!isStopped()) await take(item);
     if (isStopped()) break;
+    // A pipe may send nothing more for a long time.
+    if (source.file === null) await importer.flush();
     const done = importer.position.offset;
     progress.update({ done, total: done > 0 ? size : null, count: importer.imported, noun: 'records' });
     if (performance.now() - savedAt > CHECKPOINT_MS) save();

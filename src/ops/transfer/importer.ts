@@ -1,14 +1,20 @@
 /**
- * Writes imported records with many puts in flight, which the client sends in batches. Tracks up to which position of the file all
- * of them are acknowledged.
+ * Writes imported records with many in flight, and tracks up to which position of the file all of them are acknowledged. Each
+ * write is a group of consecutive records: one put, which the client sends in a batch with others, or a transaction of several.
  */
+
 import { RpcError } from '../../base/errors.ts';
-import type { GrantedLease, KvClient, Written } from '../../client/kv-client.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RouteOptions } from '../../client/call.ts';
+import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place } from './formats/items.ts';
 
 export interface KeyValueImportOptions {
+  /** In records. */
   readonly inFlight: number;
+  /** Whether records may share a transaction, and so a revision. */
+  readonly transactions?: boolean;
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   readonly start: ImportPosition;
@@ -25,14 +31,24 @@ interface Slot {
   written?: VerificationKey;
 }
 
+interface Group {
+  readonly first: ImportRecord & Place;
+  /** By key, since a transaction may write a key only once. All have the lease of the first. */
+  readonly records: Map<string, { readonly value: string; readonly slot: Slot }>;
+  units: number;
+}
+
 export class Importer {
   readonly #kv: KvClient;
   readonly #options: KeyValueImportOptions;
   /** In file order, from the oldest unacknowledged record on. Finished records after it are included. */
   readonly #slots: Slot[] = [];
   #head = 0;
-  /** Pending writes of the import by key: two writes of one key must not overtake each other. */
-  readonly #busyKeys = new Map<string, Promise<void>>();
+  readonly #groupSize: number;
+  /** The records that have not been sent yet. */
+  #group: Group | null = null;
+  /** The keys in flight: two writes of one key must not overtake each other. */
+  readonly #busyKeys = new Set<string>();
   /** The new leases, by the id in the source. */
   readonly #leases = new Map<number, Promise<GrantedLease>>();
   #waiting: (() => void) | null = null;
@@ -47,6 +63,7 @@ export class Importer {
   constructor(kv: KvClient, options: KeyValueImportOptions) {
     this.#kv = kv;
     this.#options = options;
+    this.#groupSize = options.transactions ? Math.min(LIMITS.transactionOperations, options.inFlight) : 1;
     this.#position = options.start ?? IMPORT_START_POSITION;
     this.#witness = options.witness ?? null;
   }
@@ -82,20 +99,27 @@ export class Importer {
     return this.#failure !== null || this.#options.signal.aborted;
   }
 
-  /** Waits first for a pending write of the same key, and while too many writes are in flight. */
+  /** Waits first for a pending write of the same key. The record is sent when its group is full. */
   async put(item: ImportRecord & Place): Promise<void> {
-    await this.#busyKeys.get(item.key);
-    while (this.#inFlight >= this.#options.inFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS) await this.#waitForSlot();
+    if (this.#group !== null && !fits(item, this.#group)) await this.flush();
+    while (this.#busyKeys.has(item.key)) await this.#waitForSlot();
     if (this.stopped) return;
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
-    this.#inFlight += 1;
-    this.#inFlightUnits += item.value.length;
-    const write = this.#write(item, slot);
-    this.#busyKeys.set(item.key, write);
-    void write.then(() => {
-      if (this.#busyKeys.get(item.key) === write) this.#busyKeys.delete(item.key);
-    });
+    this.#group ??= { first: item, records: new Map(), units: 0 };
+    this.#group.records.set(item.key, { value: item.value, slot });
+    this.#group.units += unitsOf(item);
+    if (this.#group.records.size === this.#groupSize) await this.flush();
+  }
+
+  /** Sends the records that wait for more. It waits first while too many are in flight. */
+  async flush(): Promise<void> {
+    const group = this.#group;
+    if (group === null) return;
+    this.#group = null;
+    while (this.#inFlight + group.records.size > this.#options.inFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS)
+      await this.#waitForSlot();
+    if (!this.stopped) void this.#write(group);
   }
 
   /** Marks an invalid record of the import file as finished, so that the checkpoint's position can advance past it. */
@@ -105,35 +129,51 @@ export class Importer {
   }
 
   async drain(): Promise<void> {
+    await this.flush();
     while (this.#inFlight > 0) await this.#waitForSlot();
   }
 
-  async #write(item: ImportRecord & Place, slot: Slot): Promise<void> {
+  async #write(group: Group): Promise<void> {
+    const { first, records, units } = group;
+    this.#inFlight += records.size;
+    this.#inFlightUnits += units;
+    for (const key of records.keys()) this.#busyKeys.add(key);
     try {
-      const { revision } = await this.#put(item);
-      slot.written = { key: item.key, revision };
-      slot.done = true;
-      this.#imported += 1;
+      const { revision } = await (first.lease === undefined ? this.#send(group, {}) : this.#sendWithLease(group, first.lease));
+      for (const [key, { slot }] of records) {
+        slot.written = { key, revision };
+        slot.done = true;
+      }
+      this.#imported += records.size;
       this.#advance();
     } catch (error) {
       this.#failure ??= error;
-      this.#failedRecord ??= item;
+      this.#failedRecord ??= first;
     } finally {
-      this.#inFlight -= 1;
-      this.#inFlightUnits -= item.value.length;
+      for (const key of records.keys()) this.#busyKeys.delete(key);
+      this.#inFlight -= records.size;
+      this.#inFlightUnits -= units;
       this.#waiting?.();
     }
   }
 
-  async #put({ key, value, lease }: ImportRecord): Promise<Written> {
+  #send({ first, records }: Group, attached: { readonly lease?: GrantedLease }): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
-    if (lease === undefined) return this.#kv.put(key, value, { deadlineMs, signal });
+    if (records.size === 1) return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
+    const success = [...records].map(([put, { value }]) => ({ put, value, ...attached }));
+    // The client need not track the keys, since no two writes in flight share one.
+    const options: RouteOptions = { deadlineMs, signal, ordered: false };
+    return this.#kv.transaction({ success }, options);
+  }
+
+  async #sendWithLease(group: Group, lease: NonNullable<ImportRecord['lease']>): Promise<{ readonly revision: number }> {
+    const { deadlineMs, signal } = this.#options;
     for (;;) {
       const known = this.#leases.get(lease.id);
       const granted = known ?? this.#kv.grantLease(lease.ttlMs, { deadlineMs, signal });
       this.#leases.set(lease.id, granted);
       try {
-        return await this.#kv.put(key, value, { deadlineMs, signal, lease: await granted });
+        return await this.#send(group, { lease: await granted });
       } catch (error) {
         // The lease of an earlier key may have expired during the import.
         if (known === undefined || !(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND') throw error;
@@ -162,4 +202,10 @@ export class Importer {
     if (this.#head > 1_024) this.#slots.splice(0, this.#head);
     if (this.#head > 1_024) this.#head = 0;
   }
+}
+
+const unitsOf = ({ key, value }: ImportRecord): number => key.length + value.length;
+
+function fits(record: ImportRecord, { first, records, units }: Group): boolean {
+  return !records.has(record.key) && record.lease?.id === first.lease?.id && units + unitsOf(record) <= LIMITS.batchUnits;
 }

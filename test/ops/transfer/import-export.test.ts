@@ -67,6 +67,15 @@ describe('import', () => {
     expect(JSON.parse(third.out)).toMatchObject({ imported: 101, resumedAt: 0 });
   });
 
+  it('shares revisions with --transactions, and continues after a bad record', async () => {
+    const options = { cluster: fakeCluster(), env: env() };
+    const argv = ['import', file('a.ndjson', `${records(200)}broken\n${records(3)}`), '--transactions', '--json'];
+    expect(JSON.parse((await cli(argv, options)).out)).toMatchObject({ imported: 200, complete: false });
+    const second = await cli([...argv, '--skip-bad'], options);
+    expect(JSON.parse(second.out)).toMatchObject({ imported: 3, bad: 1, resumedAt: 200, duplicates: 3, complete: true });
+    expect(await options.cluster.kv.get('k0')).toMatchObject({ revision: 3, kv: { version: 2 } });
+  });
+
   it('keeps its flags in the command that converts a file', async () => {
     const flags = ['--dry-run', '--prefix', 'my app/', '--cluster', 'prod'];
     const yaml = await cli(['import', file('a.yml', 'a: 1\n'), ...flags], { env: env() });
