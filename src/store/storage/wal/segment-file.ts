@@ -35,16 +35,17 @@ export function* writeSegmentDraft(
   return { file, seed: logSegmentChecksumSeed(head), allocatedBytes: bytes.length };
 }
 
-/** Gives a draft its final name, which makes it a part of the log. */
-export function* publishSegment(disk: Disk, walDir: string, segment: number): Procedure {
+/** Gives a draft its final name, which makes it a part of the log. After `onNamed`, a start may find it even if this fails. */
+export function* publishSegment(disk: Disk, walDir: string, segment: number, onNamed?: () => void): Procedure {
   const path = `${walDir}/${logSegmentFileName(segment)}`;
   yield (done) => disk.rename(`${path}.tmp`, path, done);
+  onNamed?.();
   yield (done) => disk.syncDir(walDir, done);
 }
 
-export function* createSegment(context: SegmentContext, header: LogSegmentHeader): Procedure<NewSegment> {
+export function* createSegment(context: SegmentContext, header: LogSegmentHeader, onNamed?: () => void): Procedure<NewSegment> {
   const created = yield* writeSegmentDraft(context, header);
-  yield closeOnError(created.file, (done) => run(publishSegment(context.disk, context.walDir, header.segment), done));
+  yield closeOnError(created.file, (done) => run(publishSegment(context.disk, context.walDir, header.segment, onNamed), done));
   return created;
 }
 

@@ -76,6 +76,13 @@ export class SegmentWriter {
   #lack: Error | null = null;
   #isClosed = false;
   #takesSmall = false;
+  /** The file may have a part of a refused group after `#end`. Nothing is appended until that is cut off. */
+  #hasRemnant = false;
+  /**
+   * The next segment has got its name, but the sync of the folder has failed. Its header records where this segment ends, so nothing
+   * may be appended here. The next segment is written again instead.
+   */
+  #isSealed = false;
   #extents: readonly LogSegmentHighestIndex[];
 
   constructor(options: SegmentWriterOptions) {
@@ -96,7 +103,7 @@ export class SegmentWriter {
 
   /** Whether the last group that found no room was a large one, and a small one would have fitted. */
   get takesSmall(): boolean {
-    return this.#takesSmall;
+    return this.#takesSmall && !this.#isSealed;
   }
 
   get endBytes(): number {
@@ -134,8 +141,12 @@ export class SegmentWriter {
    * whose disk blocks are already allocated, so most file systems need no further space.
    */
   makeRoom(bytes: number, end: DurableLogEnd, done: ErrorFirstCallback): void {
+    if (this.#hasRemnant) {
+      this.#cutRemnant((error) => (error === null ? this.makeRoom(bytes, end, done) : done(error)));
+      return;
+    }
     const { segmentBytes } = this.#options.sizes;
-    const isFull = this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes;
+    const isFull = this.#isSealed || (this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes);
     if (isFull) this.#resize((next) => this.#rotate(end, false, next), this.#unlessSmall(bytes, done));
     else if (this.#fits(bytes)) done(null);
     else this.#resize((next) => this.#growFor(bytes, next), this.#unlessSmall(bytes, done));
@@ -144,7 +155,7 @@ export class SegmentWriter {
   /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error) => {
-      if (!this.#options.room.shouldRetry(error)) done(error);
+      if (!this.#options.room.shouldRetry(error) || this.#isSealed) done(error);
       else if (this.#isSmall(bytes)) done(null);
       else this.#probe(() => done(error));
     };
@@ -297,14 +308,20 @@ export class SegmentWriter {
 
   /** Removes a group of log records of which a full disk has stored only a part. The next start would take it for damage. */
   #takeBack(error: Error | null, done: ErrorFirstCallback): void {
-    const file = this.#file;
     this.#takesSmall = false;
     this.#noteRoom(error);
+    this.#cutRemnant((failed) => done(failed ?? error));
+  }
+
+  #cutRemnant(done: ErrorFirstCallback): void {
+    const file = this.#file;
     this.#resize(
       (truncated) => runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], truncated),
       (failed) => {
         this.#allocated = this.#end;
-        done(failed ?? error);
+        this.#hasRemnant = failed !== null;
+        if (this.#options.room.shouldRetry(failed)) this.#noteRoom(failed);
+        done(failed);
       },
     );
   }
@@ -327,9 +344,13 @@ export class SegmentWriter {
       disk.unlink(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, () => done(error));
     };
     run(
-      createSegment(this.#options, header),
+      createSegment(this.#options, header, () => {
+        this.#isSealed = true;
+      }),
       onResult(failed, (created) => {
         this.#noteRoom(null);
+        this.#isSealed = false;
+        this.#hasRemnant = false;
         const old = this.#file;
         this.#file = created.file;
         this.#segment = header.segment;
