@@ -112,6 +112,7 @@ export function replicaStatus(
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
     ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
     queues: replica.queues(),
+    ...(replica.isSnapshotOverdue && { isSnapshotOverdue: true }),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
     ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
   };

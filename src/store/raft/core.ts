@@ -208,6 +208,11 @@ export class RaftCore {
     return { ok: false, reason: 'not-leader', leader: this.#state.leaderHint };
   }
 
+  /** Appends an entry without a command. Returns its index, or null if this node does not lead or is handing over. */
+  appendNoop(): LogIndex | null {
+    return this.#role instanceof RaftLeader ? (this.#role.appendNoop()?.index ?? null) : null;
+  }
+
   /** Begins a change of the cluster's members. `isForced` also permits a change after which writes may stop for a while. */
   changeMembers(now: Millis, change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
     this.#advanceTo(now);

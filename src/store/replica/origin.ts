@@ -7,13 +7,17 @@ import type { RecoveredNodeState } from './ports.ts';
 export const RESTORE_TERM = asTerm(1);
 
 /**
- * Returns the entry after which the cluster's log begins, as far as this disk shows. Only `restore` writes a snapshot of the
- * first term whose revision is its index (release 0.2.0: any revision at index 1), since a leader's first entry changes no key.
+ * Whether every release takes a snapshot with this last entry and revision for one that `restore` wrote: it is of the first term,
+ * and its revision is its index (release 0.2.0: any revision at index 1). A running store can reach such a state too, because a
+ * batch or the first write through etcd's API adds several revisions in one entry. It takes no snapshot of that state.
  */
+export function looksRestored(last: LogEntryId, revision: number): boolean {
+  return last.term === RESTORE_TERM && (last.index === 1 ? revision > 0 : revision === last.index);
+}
+
+/** Returns the entry after which the cluster's log begins, as far as this disk shows. */
 export function originOf({ snapshot }: Pick<RecoveredNodeState, 'snapshot'>): LogEntryId {
   if (snapshot === null) return BEFORE_FIRST_LOG_ENTRY;
   const { last } = snapshot.snapshot;
-  const { revision } = snapshot.machine;
-  const isRestored = last.term === RESTORE_TERM && (last.index === 1 ? revision > 0 : Number(revision) === last.index);
-  return isRestored ? last : BEFORE_FIRST_LOG_ENTRY;
+  return looksRestored(last, snapshot.machine.revision) ? last : BEFORE_FIRST_LOG_ENTRY;
 }

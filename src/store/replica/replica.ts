@@ -36,7 +36,6 @@ import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
-import { RESTORE_TERM } from './origin.ts';
 import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
@@ -112,6 +111,7 @@ export class Replica {
       policy: options.snapshotPolicy ?? {},
       log: this.#core,
       isBusy: () => this.#state.progress.isFarBehind || this.#core.hasStragglers,
+      appendNoop: () => this.#core.appendNoop(),
       sendsHistory: (to) => this.#allSupport(HISTORY_FEATURE, to),
       send: (message) => transport.send(message),
       accept,
@@ -238,22 +238,13 @@ export class Replica {
     const { hasFinishedStart, isFarBehind } = this.#state.progress;
     // Takes a snapshot if one is due, but not while this member still applies the entries from before its start: that would delay
     // the start.
-    const mayTakeSnapshot = hasFinishedStart && !this.#state.hasUnfinishedEntry && !this.#looksRestored;
+    const mayTakeSnapshot = hasFinishedStart && !this.#state.hasUnfinishedEntry;
     if (mayTakeSnapshot) this.#snapshotter.takeIfDue(this.#state.machine, this.appliedIndex);
     this.#turns.arm(asMillis(Math.min(this.#core.deadline, this.leases.deadline)));
     this.#armExpiry();
     // A follower that catches up leaves processor time to the nodes that serve clients.
     if (this.#followsLeader && isFarBehind) this.#turns.pause();
     if (this.#state.hasBacklog || this.#core.hasReady()) this.#turns.schedule();
-  }
-
-  /**
-   * Whether `originOf` would mistake a snapshot of this state for one that `restore` wrote: its term is 1, and its revision equals
-   * its index. A batch of writes adds several revisions in one entry, so a running store can reach such a state.
-   */
-  get #looksRestored(): boolean {
-    const { revision, sessionCount } = this.machine;
-    return Number(revision) === this.appliedIndex && sessionCount > 0 && this.#core.termAt(this.appliedIndex) === RESTORE_TERM;
   }
 
   /** Handles a Raft message from a peer. Its format was already validated. */
@@ -301,6 +292,10 @@ export class Replica {
   requestSnapshot(): void {
     this.#snapshotter.request();
     this.#turns.schedule();
+  }
+
+  get isSnapshotOverdue(): boolean {
+    return this.#state.progress.hasFinishedStart && this.#snapshotter.isOverdue(this.appliedIndex);
   }
 
   campaign(): void {

@@ -10,10 +10,11 @@
 import { asLogIndex, type LogIndex, logIndexBefore, type NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvMachine } from '../kv/machine.ts';
-import { createSnapshotChunkSource } from '../kv/snapshot.ts';
+import { createSnapshotChunkSource, type SnapshotChunkSource } from '../kv/snapshot.ts';
 import { PackedRow } from '../raft/log/packed-row.ts';
 import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
 import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+import { looksRestored } from './origin.ts';
 import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore, SnapshotWithHistory } from './ports.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 
@@ -42,6 +43,8 @@ const POLICY: SnapshotPolicy = {
 
 /** Factor by which a busy member (see `isBusy`) lets its log grow further than usual before it takes a snapshot. */
 const BUSY_FACTOR = 2;
+/** No regular delay, such as that of a busy member, lets the log grow by this factor. */
+const OVERDUE_FACTOR = 4;
 
 /** A snapshot every `entries` entries, whatever the size of the last one: for demonstrations and tests. */
 export function frequentSnapshotPolicy(entries: number): Partial<SnapshotPolicy> {
@@ -80,6 +83,8 @@ export interface SnapshotterOptions {
   };
   /** Whether this member lags far behind, or leads a follower that does. It then takes snapshots later than usual. */
   readonly isBusy: () => boolean;
+  /** Returns the index of the new entry; null if this member cannot append one. */
+  readonly appendNoop: () => LogIndex | null;
   /** Whether the receiver and every member have reported that they take the history with a snapshot. */
   readonly sendsHistory: (to: NodeId) => boolean;
   readonly send: (message: RaftMessage) => void;
@@ -87,6 +92,14 @@ export interface SnapshotterOptions {
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
   readonly onSnapshotError: (error: Error) => void;
   readonly onHistoryLost: (error: Error) => void;
+}
+
+/** The state for a snapshot that waits until its last entry is durable. */
+interface PinnedState {
+  readonly head: SnapshotMetadata;
+  readonly chunks: SnapshotChunkSource;
+  readonly bytesBefore: number;
+  readonly writesPerEntry: number;
 }
 
 export class Snapshotter {
@@ -98,6 +111,9 @@ export class Snapshotter {
   #batchedSince = 0;
   /** The log index of the last attempt to take a snapshot. */
   #triedAt: LogIndex;
+  /** The entry that was last appended to make the revision differ from the index. */
+  #noopIndex = 0;
+  #pinned: PinnedState | null = null;
   /** Cancels the snapshot that is being written; null if there is none. */
   #cancelWrite: CancelFunction | null = null;
   /** States of snapshots received from a leader, until the Raft core installs or drops them. */
@@ -116,7 +132,7 @@ export class Snapshotter {
     this.#sender = new SnapshotSender({
       ...options,
       requestRewrite: () => {
-        this.#needsRewrite ||= this.#cancelWrite === null;
+        this.#needsRewrite ||= !this.#isTaking;
       },
     });
     options.store.onHistoryLost = options.onHistoryLost;
@@ -127,7 +143,7 @@ export class Snapshotter {
   stop(): void {
     this.#stopped = true;
     this.#sender.stop();
-    this.#cancelWrite?.();
+    this.#cancel();
   }
 
   /** Makes a snapshot due as soon as the log has grown at all. Only the simulator asks for that. */
@@ -141,7 +157,7 @@ export class Snapshotter {
    */
   replaceLog(): void {
     this.#dropsAll = true;
-    this.#needsRewrite ||= this.#cancelWrite === null;
+    this.#needsRewrite ||= !this.#isTaking;
   }
 
   applied({ data }: LogEntry, writes = 1): void {
@@ -149,17 +165,48 @@ export class Snapshotter {
     this.#bytesSince += data.length;
   }
 
-  /** Takes a snapshot of this member's state if one is due. It contains only entries that are durable on this member's disk. */
+  /**
+   * Pins this member's state if a snapshot is due, and writes it once its entries are durable on this member's disk. The state is
+   * pinned first because a disk that is slower than the others never catches up with a steady writer.
+   */
   takeIfDue(machine: KvMachine, appliedIndex: LogIndex): void {
-    const { isBusy, log, onSnapshotError, store } = this.#options;
+    const { log } = this.#options;
     this.#dropOutdatedStates(log.commitIndex);
-    if (this.#cancelWrite !== null || !this.#isDue(appliedIndex, 1) || appliedIndex > log.durableIndex) return;
-    if (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR)) return;
+    if (!this.#isTaking) this.#pinIfDue(machine, appliedIndex);
+    if (this.#pinned !== null && this.#pinned.head.last.index <= log.durableIndex) this.#write(this.#pinned);
+  }
+
+  /** Whether the log has grown far beyond the point at which a snapshot was due, and none has been begun. */
+  isOverdue(appliedIndex: LogIndex): boolean {
+    return !this.#isTaking && this.#hasGrown(appliedIndex, OVERDUE_FACTOR, 1);
+  }
+
+  get #isTaking(): boolean {
+    return this.#pinned !== null || this.#cancelWrite !== null;
+  }
+
+  #pinIfDue(machine: KvMachine, appliedIndex: LogIndex): void {
+    const { appendNoop, isBusy, log, store } = this.#options;
+    if (!this.#isDue(appliedIndex, 1) || (isBusy() && !this.#isDue(appliedIndex, BUSY_FACTOR))) return;
     const head = log.snapshotHead(appliedIndex);
     if (head === null) return;
-    const bytesBefore = this.#bytesSince;
+    if (looksRestored(head.last, machine.revision) && appliedIndex !== store.newest?.last.index) {
+      // Single writes would keep the revision equal to the index forever. A follower waits until its leader's snapshot is due.
+      if (appliedIndex >= this.#noopIndex) this.#noopIndex = appendNoop() ?? 0;
+      return;
+    }
     const writesPerEntry = 1 + this.#batchedSince / Math.max(1, appliedIndex - this.#triedAt);
     const chunks = createSnapshotChunkSource(machine, this.#policy.chunkBytes);
+    this.#pinned = { head, chunks, bytesBefore: this.#bytesSince, writesPerEntry };
+    this.#isRequested = false;
+    this.#needsRewrite = false;
+    this.#triedAt = appliedIndex;
+    this.#batchedSince = 0;
+  }
+
+  #write({ head, chunks, bytesBefore, writesPerEntry }: PinnedState): void {
+    const { onSnapshotError, store } = this.#options;
+    this.#pinned = null;
     let hasFinished = false;
     const cancel = store.write(head, chunks, (error, snapshot) => {
       hasFinished = true;
@@ -169,11 +216,13 @@ export class Snapshotter {
       if (error !== null) onSnapshotError(error);
       else if (snapshot !== null) this.#onTaken(snapshot, bytesBefore, writesPerEntry);
     });
-    this.#isRequested = false;
-    this.#needsRewrite = false;
-    this.#triedAt = appliedIndex;
-    this.#batchedSince = 0;
     if (!hasFinished) this.#cancelWrite = cancel;
+  }
+
+  #cancel(): void {
+    this.#pinned?.chunks[Symbol.dispose]();
+    this.#pinned = null;
+    this.#cancelWrite?.();
   }
 
   sendPiece(piece: SnapshotPieceToSend): void {
@@ -199,7 +248,7 @@ export class Snapshotter {
   /** Called when the Raft core installs a received snapshot. Returns the snapshot's state; null if it is unknown. */
   restored({ last }: StoredSnapshot): KvMachine | null {
     const machine = this.#received.get(last.index) ?? null;
-    this.#cancelWrite?.();
+    this.#cancel();
     this.#bytesSince = 0;
     this.#triedAt = last.index;
     this.#batchedSince = 0;
@@ -215,11 +264,15 @@ export class Snapshotter {
   }
 
   #isDue(appliedIndex: LogIndex, factor: number): boolean {
+    if (this.#needsRewrite) return true;
+    if (this.#isRequested) return appliedIndex > this.#triedAt;
+    return this.#hasGrown(appliedIndex, factor, this.#triedAt === 0 ? this.#policy.first : 1);
+  }
+
+  #hasGrown(appliedIndex: LogIndex, factor: number, stagger: number): boolean {
     const { entries, logBytes, share } = this.#policy;
     const grown = appliedIndex - this.#triedAt + this.#batchedSince;
-    if (this.#needsRewrite) return true;
-    if (this.#isRequested) return grown > 0;
-    const part = factor * (this.#triedAt === 0 ? this.#policy.first : 1);
+    const part = factor * stagger;
     const isLogLong = grown >= entries * part || (grown > 0 && this.#bytesSince >= logBytes * part);
     if (!isLogLong) return false;
     // A snapshot has a state file and a history file, and only the larger one counts. Waiting for a share of both together would

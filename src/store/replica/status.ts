@@ -129,6 +129,8 @@ export interface MemberStatus extends RaftStatus, ProcessHealth {
   readonly commitWaitMs?: number | undefined;
   /** The last error of a snapshot, and the number of errors since one succeeded; absent if there were none. */
   readonly snapshotFailure?: { readonly error: string; readonly count: number } | undefined;
+  /** Set if the log has grown far beyond the point at which a snapshot was due, and none has been begun. */
+  readonly isSnapshotOverdue?: boolean | undefined;
   /** Why the last reload of the tokens and certificates failed. */
   readonly reloadFailure?: string | undefined;
   readonly uptimeMs: Millis;

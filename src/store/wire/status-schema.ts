@@ -126,6 +126,10 @@ const problemFields = () => ({
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()
     .describe('The last error of a snapshot, and the number of errors since one succeeded.'),
+  isSnapshotOverdue: z
+    .boolean()
+    .optional()
+    .describe('Only if the log has grown by four times the usual amount, and no snapshot has been begun.'),
   ...healthFields(),
   reloadFailure: shortTextSchema.optional().describe('Why the last reload of the tokens and certificates failed.'),
 });

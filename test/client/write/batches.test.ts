@@ -163,14 +163,12 @@ describe('writes that leave a client together', () => {
 
   it('count one by one towards the next snapshot, which is never taken for a restored one', () =>
     inCluster(
-      async ({ kv, cluster, pause }) => {
+      async ({ kv, cluster, leader, pause }) => {
         // The revision equals the index after these writes.
         await putMany(kv, 3);
         await pause(200);
-        expect(cluster.snapshots.taken).toBe(0);
-        await kv.delete('missing');
-        await pause(200);
-        expect(cluster.snapshots.taken).toBe(3);
+        expect(logOf(leader).map(({ kind }) => kind)).toEqual(['noop', 'command', 'command', 'noop']);
+        expect([...cluster.nodes.values()].map(({ replica }) => replica?.coreStatus().snapshotIndex)).toEqual([4, 4, 4]);
       },
       { snapshotPolicy: { entries: 5, share: 0, first: 1 } },
     ));

@@ -27,6 +27,12 @@ describe('the doctor', () => {
       /^refill n2$/,
     ],
     [
+      'snapshot',
+      withNode(fakeClusterStatus(5), 'n3', {}, { isSnapshotOverdue: true }),
+      /snapshot of n3 is overdue/,
+      /^transfer n\d$/,
+    ],
+    [
       'disk-full',
       withNode(fakeClusterStatus(5), 'n3', {}, { fullDisk: { dir: '/data' } }),
       /disk of n3 is full \(\/data\)/,

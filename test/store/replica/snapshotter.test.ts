@@ -52,6 +52,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
   const snapshotter = new Snapshotter({
     ...parts,
     isBusy: () => applied <= busyTo,
+    appendNoop: () => null,
     send: nothing,
     sendsHistory: () => true,
     accept: nothing,
@@ -118,7 +119,12 @@ describe('snapshots and the log', () => {
       };
     const out: unknown[] = [];
     const tell = (what: unknown): number => out.push(what);
-    const log = { commitIndex: 0, durableIndex: 40, unitsAt: () => 10, snapshotHead: (): object | null => snapshot };
+    const log = {
+      commitIndex: 0,
+      durableIndex: 40,
+      unitsAt: () => 10,
+      snapshotHead: (index: number): object | null => ({ last: { index } }),
+    };
     const store = {
       newest: null,
       write: later('write'),
@@ -159,12 +165,17 @@ describe('snapshots and the log', () => {
 
   it('takes one at a time, of durable entries with a known configuration, and deletes nothing if it fails', () => {
     const { consider, finish, log, out, pending } = manual();
-    for (const index of [41, 20, 40]) consider(index);
+    for (const index of [20, 40]) consider(index);
     finish('write', error, null);
     expect([out, pending]).toEqual([[error], []]);
-    consider(100);
+    consider(41);
+    expect(pending).toEqual([]);
+    log.durableIndex = asLogIndex(41);
+    consider(50);
+    finish('write', error, null);
+    log.durableIndex = asLogIndex(100);
     log.snapshotHead = () => null;
-    consider(40);
+    consider(100);
     expect(pending).toEqual([]);
   });
 

@@ -59,10 +59,10 @@ export function describeStatus(state: State, index: number): readonly string[] {
   return [`Not committed yet: ${copies}${unwritten}${unsure}. ${waits}`, ...others];
 }
 
-/** Describes the content of a log entry: a command, a new leader's no-op, or a member change. */
+/** Describes the content of a log entry: a command, a no-op, or a member change. */
 export function describeContent(row: LogRow | null): string {
   if (row === null) return '';
-  if (row.kind === 'noop') return 'no-op of a new leader';
+  if (row.kind === 'noop') return row.term === 1 && row.index > 1 ? 'no-op' : 'no-op of a new leader';
   if (row.kind !== 'config') return row.text;
   return row.members === undefined ? 'a member change' : `members: ${describeMembers(row.members)}`;
 }

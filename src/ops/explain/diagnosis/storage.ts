@@ -23,7 +23,15 @@ const MAX_LAG_ENTRIES = 10_000;
 
 export function findStorageProblems(cluster: ClusterStatus): readonly Finding[] {
   const nodes = cluster.nodes.filter(isReporting);
-  const checks = [findDivergence, findFullDisk, findStalledDisk, findSnapshotFailure, findLag, findUncommittedEntries];
+  const checks = [
+    findDivergence,
+    findFullDisk,
+    findStalledDisk,
+    findSnapshotFailure,
+    findOverdueSnapshot,
+    findLag,
+    findUncommittedEntries,
+  ];
   return [
     ...nodes.flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? [])),
     ...findShortage(cluster, nodes),
@@ -94,6 +102,20 @@ function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNo
     onMachines(cluster, [id], `make data/snap of ${id} a writable folder with free space; the next snapshot clears this`),
   ];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `Snapshots of ${id} fail: ${error}.`, evidence, remedy };
+}
+
+function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+  const { isSnapshotOverdue, snapshotFailure, repairing, halted } = status;
+  // These causes have findings of their own.
+  if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined) return null;
+  const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
+  const evidence = [
+    `Its log has ${logSize} and grows until it takes one.`,
+    'In the first term, a leader of release 0.5.0 or one with a larger snapshotEntries can cause this. An election ends it.',
+  ];
+  const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
+  const remedy = [successor === undefined ? onMachines(cluster, [id], `restart ${id}`) : runCommand('transfer', successor)];
+  return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `A snapshot of ${id} is overdue.`, evidence, remedy };
 }
 
 /** All nodes hold the same data, so they reach a limit together. The leader's limit decides about writes. */

@@ -109,6 +109,10 @@ export class RaftLeader extends RaftRoleHandler {
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
   }
 
+  appendNoop(): LogEntryId | null {
+    return this.#transfer.target === null ? this.#append({ kind: 'noop', data: '', time: this.#state.log.lastTime }) : null;
+  }
+
   readIndex(ticket: ReadIndexTicket): void {
     this.#reads.add(ticket);
   }
