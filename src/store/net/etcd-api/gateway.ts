@@ -236,7 +236,7 @@ async function serveStream(
       call.link.pass('replies', line.length, () => response.write(line));
     },
   };
-  await api.stream(method, stream, call).finally(() => {
+  await api.streams.serve(method, stream, call).finally(() => {
     hasEnded = true;
   });
   return null;

@@ -124,7 +124,7 @@ export class GrpcServer {
     };
     // etcd's clients take the headers as the sign that the stream is open.
     call.sendHeaders();
-    await this.#api.stream(method, stream, context);
+    await this.#api.streams.serve(method, stream, context);
   }
 }
 

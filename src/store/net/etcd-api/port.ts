@@ -119,11 +119,11 @@ export class EtcdPort {
   }
 
   status(): EtcdApiStatus {
-    const { watches, calls } = this.#api;
+    const { calls, streams } = this.#api;
     return {
       url: this.#options.url,
       connections: this.#connections.size,
-      watches,
+      watches: streams.watches,
       calls: { ...calls },
       ...this.#refused.status(),
     };

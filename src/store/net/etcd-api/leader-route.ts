@@ -1,0 +1,119 @@
+import { realClock } from '../../../base/clock.ts';
+import { RpcError } from '../../../base/errors.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { pause } from '../../../base/wait.ts';
+import type { ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type { Init } from '../../etcd-proto/schema.ts';
+import { grpcMethod, type RequestOf } from '../../etcd-proto/services.ts';
+import { parseRpcResult } from '../../wire/check.ts';
+import { LeaderCallRouter } from '../api/leader-call.ts';
+import type { NodeKvService } from '../api/service.ts';
+import { type Call, checkWanted, timeLeftMs } from './call.ts';
+import type { EtcdClusterOptions } from './cluster.ts';
+import { EtcdError, etcdError } from './errors.ts';
+import { type LeaderMethod, prepareLeaderCall } from './leader-calls.ts';
+import { RetryQueue } from './retry-queue.ts';
+
+export type Response = { readonly header?: Init<ResponseHeader> | undefined };
+
+const NO_WRITE: TxnRequest = { compare: [], success: [], failure: [] };
+const NO_KEYS = { end: '', countOnly: true, forward: true };
+
+/** Takes calls to the leader, which may be this node, and lets this node catch up with it. */
+export class LeaderRoute {
+  readonly #service: NodeKvService;
+  readonly #router: LeaderCallRouter;
+  readonly #retries = { read: new RetryQueue(), write: new RetryQueue() };
+  #firstRevision: Promise<unknown> | null = null;
+
+  constructor(options: Pick<EtcdClusterOptions, 'self' | 'forwarder'> & { readonly service: NodeKvService }) {
+    this.#service = options.service;
+    // A request is encoded only if it is forwarded.
+    this.#router = new LeaderCallRouter(
+      options.self,
+      options.service,
+      {
+        call: (leader, name, params, deadlineMs) => {
+          if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs);
+          const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
+          const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
+          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+        },
+      },
+      realClock,
+    );
+  }
+
+  /** etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that revision. */
+  begin(): Promise<unknown> | null {
+    if (this.#service.changes().newest > 0) return null;
+    this.#firstRevision ??= this.#route(
+      'Txn',
+      NO_WRITE,
+      'write',
+      LIMITS.requestDeadlineMs,
+      prepareLeaderCall('Txn', NO_WRITE),
+    ).finally(() => {
+      this.#firstRevision = null;
+    });
+    return this.#firstRevision;
+  }
+
+  /** Resolves once this node has applied all that was committed before the call. */
+  async catchUp(deadlineMs: number): Promise<void> {
+    const until = performance.now() + deadlineMs;
+    const params = { ...NO_KEYS, deadlineMs };
+    const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) => this.#service.read(leftMs, 'here'));
+    if (forwarded === undefined) return;
+    const { revision } = parseRpcResult('kv.range', forwarded);
+    while (this.#service.store().revision < revision) {
+      if (performance.now() > until) throw etcdError('timedOut');
+      await pause(LIMITS.sendDelayMs);
+    }
+  }
+
+  async call<M extends LeaderMethod>(method: M, request: RequestOf<M>, effect: 'read' | 'write', call: Call): Promise<Response> {
+    const work = prepareLeaderCall(method, request);
+    await this.begin();
+    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, work));
+  }
+
+  /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
+  async queued<Result>(call: Call, effect: 'read' | 'write', attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
+    const retries = this.#retries[effect];
+    for (const startedAt = performance.now(); ; await retries.wait()) {
+      checkWanted(call);
+      try {
+        const result = await attempt(timeLeftMs(call));
+        retries.noteSuccess();
+        return result;
+      } catch (error) {
+        const isOverloaded = error instanceof RpcError && error.kind === 'OVERLOADED';
+        const stalledMs = performance.now() - Math.max(startedAt, retries.succeededAt);
+        if (!isOverloaded || stalledMs > LIMITS.requestDeadlineMs) throw error;
+      }
+    }
+  }
+
+  async #route<M extends LeaderMethod>(
+    method: M,
+    request: RequestOf<M>,
+    effect: 'read' | 'write',
+    deadlineMs: number,
+    work: (service: NodeKvService, deadlineMs: number) => Promise<Response>,
+  ): Promise<Response> {
+    let local: Response | null = null;
+    const params = { method, request, deadlineMs, forward: true };
+    const result = await this.#router.run('etcd.call', params, effect, async (leftMs) => {
+      local = await work(this.#service, leftMs);
+    });
+    if (local !== null) return local;
+    const { code, response } = parseRpcResult('etcd.call', result);
+    if (code !== 0) throw new EtcdError(code, response);
+    const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
+    // As in etcd, this node's next serializable read sees the write. If the node is cut off meanwhile, the write still happened.
+    const isApplied = method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
+    if (effect === 'write' && !isApplied) await this.catchUp(deadlineMs).catch(() => {});
+    return decoded;
+  }
+}
