@@ -19,6 +19,7 @@ export interface AdminRpcMethodResults {
   readonly 'fault.stall': object;
   readonly 'cluster.transferLeadership': object;
   readonly 'cluster.campaign': object;
+  readonly 'node.trustDisk': { readonly lifted: boolean };
   readonly 'cluster.members': { readonly clusterId?: string };
   readonly 'cluster.addMember': MembershipChangeReply;
   readonly 'cluster.promoteMember': MembershipChangeReply;

@@ -14,6 +14,7 @@ describe('the driver of local processes', () => {
       'elections',
       'member-changes',
       'refill',
+      'trust',
       'stop-cluster',
       'detach',
     ],

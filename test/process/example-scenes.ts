@@ -183,7 +183,7 @@ const FIVE_NODES: Scene = {
     { lines: /^fault (link|cut) leader /, beforeEach: `${HEAL}\n${makeLeader('n1')}` },
     { lines: /^fault (kill|pause|power-loss|restart|stall|disk|partition)\b|^fault .*leader/, beforeEach: HEAL },
     { lines: /^fault /, before: HEAL },
-    { lines: /^refill /, before: `${SETTLE}\n${makeLeader('n1')}` },
+    { lines: /^(refill|trust) /, before: `${SETTLE}\n${makeLeader('n1')}` },
     { lines: /^member\b/, before: SETTLE },
     { lines: /^stop\b/ },
     {

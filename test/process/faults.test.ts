@@ -259,7 +259,7 @@ describe('a cluster known by its urls', () => {
     const driver = await connectByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
     onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
-    expect([...capabilitiesOf(driver)].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership']);
+    expect([...capabilitiesOf(driver)].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership', 'trust']);
     const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
     await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need the cluster's folder/);

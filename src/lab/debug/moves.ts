@@ -56,6 +56,7 @@ export function formatAction(action: ClusterAction): string {
       return `member ${action.type.replace('-member', '')} ${action.node}${flag('force', action.force)}`;
     case 'update-member':
     case 'refill':
+    case 'trust':
     case 'compact':
     case 'defragment':
     case 'disarm':

@@ -228,6 +228,8 @@ class Simulation {
     const { folders } = this.#injector;
     await this.#until('an outdated folder is refilled without an operator', () => !folders.expectsRefill);
     const stopped = folders.stopWrongNodes();
+    if (this.#setting.options.folders !== 'none') await this.#waitUnchanged(2 * SUPERVISOR_MS);
+    folders.trustIntactNodes();
     const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
     if (stopped.length > 0 && intact.length > cluster.nodes.size / 2)
       await this.#expectProgress('a majority of intact disks serves once the wrong nodes are gone');

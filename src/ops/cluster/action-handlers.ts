@@ -19,6 +19,7 @@ const GROUPS = {
   'promote-member': 'member-changes',
   'update-member': 'member-changes',
   refill: 'refill',
+  trust: 'trust',
   compact: 'compaction',
   defragment: 'defragmentation',
   disarm: 'alarms',

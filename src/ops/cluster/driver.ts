@@ -267,6 +267,8 @@ export type ClusterAction =
   | { readonly type: 'campaign'; readonly node: NodeId }
   /** Replaces a node's data: moves the old data folder aside and lets the leader fill the node again. */
   | { readonly type: 'refill'; readonly node: NodeId }
+  /** Lifts the verdict that the disks of these nodes are out of date. */
+  | { readonly type: 'trust'; readonly nodes: readonly NodeId[] }
   | MembershipChangeAction
   /** Deletes all revisions of keys older than `revision`; null keeps only the newest revision of each key. */
   | { readonly type: 'compact'; readonly revision: number | null }
@@ -309,6 +311,7 @@ export interface ActionGroups extends Record<FaultGroup, FaultAction | RepairAct
   elections: Extract<ClusterAction, { type: 'campaign' }>;
   'member-changes': MembershipChangeAction;
   refill: Extract<ClusterAction, { type: 'refill' }>;
+  trust: Extract<ClusterAction, { type: 'trust' }>;
   compaction: Extract<ClusterAction, { type: 'compact' }>;
   defragmentation: Extract<ClusterAction, { type: 'defragment' }>;
   alarms: Extract<ClusterAction, { type: 'disarm' }>;

@@ -37,6 +37,7 @@ import { refillNodeFromLeader } from './launch/refill.ts';
 import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
+import { trustDisks } from './trust-disks.ts';
 import { ClusterWatch } from './watch/cluster-watch.ts';
 import { LiveChecks } from './watch/live-checks.ts';
 import { MemberTracker } from './watch/member-tracker.ts';
@@ -242,6 +243,7 @@ export class NativeDriver implements ClusterDriver {
       'member-changes': (action) => changeLocalClusterMembers(local, action),
       refill: ({ node }) =>
         refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client }, node),
+      trust: ({ nodes }) => this.#trust(local.admin, nodes),
       'stop-cluster': () => stop(local),
     };
   }
@@ -253,6 +255,7 @@ export class NativeDriver implements ClusterDriver {
     return {
       'transfer-leadership': ({ to }) => this.#transfer(remote.admin, to).catch(askForAdminToken),
       elections: ({ node }) => this.#campaign(remote.admin, node).catch(askForAdminToken),
+      trust: (action) => this.#trust(remote.admin, action.nodes).catch(askForAdminToken),
       'member-changes': (action) => changeRemoteClusterMembers({ ...remote, nodes }, action).catch(askForAdminToken),
     };
   }
@@ -315,6 +318,12 @@ export class NativeDriver implements ClusterDriver {
     await this.#requireUp(node, 'start an election');
     await admin.admin(node, 'cluster.campaign', {}, { retry: false });
     return { text: `asked ${node} to start an election`, fault: null };
+  }
+
+  async #trust(admin: ClusterClient, nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+    await this.refresh(1_000);
+    for (const node of nodes) await this.#requireUp(node, 'trust its disk');
+    return trustDisks(admin, this.#statuses.status, nodes);
   }
 
   async #requireUp(node: NodeId, purpose: string): Promise<void> {

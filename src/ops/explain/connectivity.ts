@@ -96,6 +96,7 @@ export function connectivityAfterAction(
     case 'stall':
     case 'transfer':
     case 'campaign':
+    case 'trust':
     case 'add-member':
     case 'remove-member':
     case 'promote-member':

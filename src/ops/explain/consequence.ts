@@ -71,6 +71,11 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
       return predictTransfer(status, action.to);
     case 'campaign':
       return predictCampaign(status, action.node);
+    case 'trust':
+      return {
+        level: 2,
+        text: `${list(action.nodes)} may vote again; if a disk is really out of date, acknowledged writes may be lost`,
+      };
     case 'refill':
       return predictRefill(status, action);
     case 'add-member':

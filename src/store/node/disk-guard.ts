@@ -5,9 +5,11 @@
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
+import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../base/brand.ts';
 import type { CancelTimer } from '../../base/clock.ts';
+import { RpcError } from '../../base/errors.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type { PeerRefusal } from '../net/connection-gate.ts';
 import type { PeerRoute } from '../net/handshake-authenticator.ts';
@@ -26,7 +28,7 @@ import type { RaftStatus } from '../raft/messages.ts';
 import { describeHalt, type Halt, isVerdict } from '../replica/halt.ts';
 import type { Replica } from '../replica/replica.ts';
 import { ClusterLife } from './cluster-life.ts';
-import { createId, type DataPlace, encodeOwnDisk, encodePeerDisks, readPeerDisks } from './data/disk-files.ts';
+import { createId, type DataPlace, DISK_FILE, encodeOwnDisk, encodePeerDisks, readPeerDisks } from './data/disk-files.ts';
 import { FileWatch } from './data/file-watch.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
 import type { NodeHost } from './host.ts';
@@ -71,6 +73,12 @@ export class DiskGuard implements DiskGate {
   readonly #outdatedClaims = new Map<NodeId, DiskClaim>();
   #timers: readonly CancelTimer[] = [];
   #isRefilling = false;
+  /** The verdict that this disk is out of date. Only a refill or `trust` ends it. */
+  #outdated: Halt | undefined;
+  /** The peers that have given that verdict, and those of them that an operator has overruled. */
+  readonly #accusers = new Set<NodeId | undefined>();
+  #overruled: ReadonlySet<NodeId | undefined> = new Set();
+  #mustSaveAgain = false;
 
   constructor(options: DiskGuardOptions) {
     const { host, loaded, log, opened } = options;
@@ -80,7 +88,8 @@ export class DiskGuard implements DiskGate {
     this.#processId = createId(this.#place);
     this.#url = configuredMembers.find(({ id }) => id === config.id)?.url ?? '';
     this.#files = new FileWatch(host.files, opened.neededFiles);
-    this.#suspension = new Suspension(host.clock, (reason) => this.#suspend(reason));
+    this.#suspension = new Suspension(host.clock, () => this.#applyVerdicts());
+    this.#outdated = opened.ownDisk.outdated;
     this.peers = new PeerDisks({
       known: readPeerDisks(this.#place, log),
       now: () => host.clock.now(),
@@ -115,6 +124,7 @@ export class DiskGuard implements DiskGate {
   }
 
   async start(): Promise<void> {
+    this.#replica.suspension = this.#outdated ?? null;
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
     await this.checkFiles();
@@ -122,7 +132,7 @@ export class DiskGuard implements DiskGate {
     const save = (): void => {
       this.#savePeers();
       // The last attempt may have found the disk full.
-      if (this.life.id !== this.life.savedId) void this.#saveOwnDisk();
+      if (this.#mustSaveAgain) void this.#saveOwnDisk();
     };
     this.#timers = [clock.every(CHECK_FILES_MS, () => void this.checkFiles()), clock.every(SAVE_MS, save)];
   }
@@ -144,6 +154,20 @@ export class DiskGuard implements DiskGate {
   halted(halt: Halt): void {
     this.#withdraw(halt);
     void this.#saveOwnDisk();
+  }
+
+  /** Lifts the verdict that this disk is out of date, at an operator's request. Returns false if there is none. */
+  async trust(): Promise<boolean> {
+    const verdict = this.#outdated;
+    if (verdict === undefined || this.hasHaltedForGood) return false;
+    this.#overruled = new Set([...this.#accusers, verdict.peer]);
+    this.#outdated = undefined;
+    this.#options.log('warn', 'an operator has chosen to trust this disk', { ...verdict });
+    this.#applyVerdicts();
+    await this.#saveOwnDisk();
+    const detail = `${this.#id} trusts its disk, but cannot write ${DISK_FILE}. A restart halts it again until that write succeeds.`;
+    if (this.#mustSaveAgain) throw new RpcError('STORAGE_FULL', { detail });
+    return true;
   }
 
   report(): DiskReport {
@@ -191,7 +215,10 @@ export class DiskGuard implements DiskGate {
     // A disk from another history of the cluster takes all the others for outdated, and must not stop them.
     const isOverruled = this.#servingStatus() !== null || this.peers.isOlder(peer, { claim: by, url: by.url, ip: '' });
     const address = sameUrl(url, this.#url) ? {} : { address: url };
-    this.#suspension.set(peer, cause === undefined || isOverruled ? null : { cause, peer, ...address });
+    const isOlder = cause === 'older-disk' || refusal.isOlder === true;
+    if (isOlder && !isOverruled && !this.#overruled.has(peer)) this.#markOutdated({ cause: 'older-disk', peer, ...address });
+    this.#suspension.set(peer, cause === 'second-copy' && !isOverruled ? { cause, peer, ...address } : null);
+    this.#applyVerdicts();
     return by.halt === undefined ? 'serving' : 'halted';
   }
 
@@ -203,11 +230,12 @@ export class DiskGuard implements DiskGate {
     return this.#replica.members.addresses.get(peer) ?? '';
   }
 
-  /** A node serves if it has a leader and has committed an entry of that leader's term. */
+  /** A node serves if its leader has admitted it, and it has committed an entry of that leader's term. */
   #servingStatus(): RaftStatus | null {
     const status = this.#replica.coreStatus();
-    const { commitIndex, leader, term } = status;
-    return !this.isHalted && leader !== null && this.#replica.terms(commitIndex, commitIndex)[0] === term ? status : null;
+    const { commitIndex, id, leader, term } = status;
+    const isAdmitted = leader === id || (leader !== null && this.#options.transport().urlOf(leader) !== null);
+    return !this.isHalted && isAdmitted && this.#replica.terms(commitIndex, commitIndex)[0] === term ? status : null;
   }
 
   #verdictOn(peer: NodeId, applicant: Applicant): DiskVerdict | null {
@@ -245,15 +273,24 @@ export class DiskGuard implements DiskGate {
     else this.life.onReport(peer, report.life);
   }
 
-  #suspend(reason: Halt | null): void {
+  #markOutdated(verdict: Halt): void {
+    this.#accusers.add(verdict.peer);
+    if (this.#outdated !== undefined) return;
+    this.#outdated = verdict;
+    void this.#saveOwnDisk();
+  }
+
+  #applyVerdicts(): void {
     const { log, onChange, transport } = this.#options;
+    const reason = this.#suspension.reason ?? this.#outdated ?? null;
+    if (isDeepStrictEqual(reason, this.#replica.suspension)) return;
     this.#replica.suspension = reason;
     if (this.hasHaltedForGood) return;
     if (reason !== null) {
       this.#withdraw(reason);
       return;
     }
-    log('info', 'no peer refuses this disk any longer: joining the cluster again');
+    log('info', 'no verdict against this disk stands: joining the cluster again');
     transport().dialAll();
     onChange();
   }
@@ -287,10 +324,11 @@ export class DiskGuard implements DiskGate {
     const { onChange, opened, transport } = this.#options;
     const life = this.life.id;
     const halt = this.hasHaltedForGood ? (this.#replica.halted ?? undefined) : undefined;
-    const text = encodeOwnDisk(this.#place, { history: opened.ownDisk.history, life, halt });
+    const text = encodeOwnDisk(this.#place, { history: opened.ownDisk.history, life, halt, outdated: this.#outdated });
     opened.ownDiskFile.set(text);
     await opened.ownDiskFile.written;
-    if (opened.ownDiskFile.stored !== text || !this.#maySave) return;
+    this.#mustSaveAgain = opened.ownDiskFile.stored !== text;
+    if (this.#mustSaveAgain || !this.#maySave) return;
     this.life.markSaved(life);
     for (const peer of this.peers.known.keys())
       if (this.life.isOther(this.peers.holderOf(peer)?.report?.life)) transport().disconnect(peer);

@@ -107,6 +107,7 @@ export interface NodeProbe {
 }
 
 export interface ProbedParts {
+  readonly trustDisk: () => Promise<boolean>;
   readonly replica: Replica;
   readonly faults: NodeFaultInjector;
   readonly transport: FaultyTransport;

@@ -181,7 +181,7 @@ export class NodeParts {
     this.#handlers = this.#createHandlers();
     this.#served = new ServedSockets(clock, () => Math.max(0, ...this.#peers.links().map(({ rttMs }) => rttMs ?? 0)));
     const probed = { replica: this.#replica, handlers: this.#handlers, status: this.#readStatus };
-    host.probe?.onAssembled({ ...probed, faults: opened.faults, transport });
+    host.probe?.onAssembled({ ...probed, faults: opened.faults, transport, trustDisk: () => this.#guard.trust() });
   }
 
   get port(): number {
@@ -380,6 +380,7 @@ export class NodeParts {
         listClients,
         pollMs,
         trace: this.#trace,
+        trustDisk: () => this.#guard.trust(),
       }),
     );
   }

@@ -1,8 +1,7 @@
 /**
- * Keeps the verdicts of peers that refuse this node's disk as older or as a second copy. While one of them stands, the node takes
- * no part in the cluster, since other peers may know less and would accept its vote. The node keeps dialling, and the peer judges
- * each attempt again. A verdict ends when the peer stops repeating it, so a peer that is wrong does harm only while it runs.
- * Nothing is stored.
+ * Keeps the verdicts of peers that refuse this node as a second copy. While one of them stands, the node takes no part in the
+ * cluster. It keeps dialling, and the peer judges each attempt again. Such a verdict is about a process, not a disk, so it is not
+ * stored, and ends when the peer stops repeating it.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../base/clock.ts';

@@ -15,7 +15,7 @@ export interface Halt {
   readonly index?: LogIndex | undefined;
 }
 
-/** Whether a peer is the source of this halt. It then lasts only while that peer repeats its verdict. */
+/** Whether a peer is the source of this halt. The node then keeps dialling, and may be refilled. */
 export const isVerdict = (cause: Halt['cause'] | undefined): boolean => cause === 'older-disk' || cause === 'second-copy';
 
 export interface HaltStatus extends Halt {
@@ -37,7 +37,7 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
       return (
         `${id} does not serve: ${peer} has seen a newer state of its disk${elsewhere}, so this one was restored or is an old copy. ` +
         `If it is a leftover, stop it and delete its folder. At the address of ${id}, it refills itself once the other members ` +
-        'serve and hold all its data.'
+        'serve and hold all its data. If they cannot, raftkv-tui doctor shows the choices.'
       );
     case 'second-copy':
       return (

@@ -403,6 +403,13 @@ export const RPC_METHODS = {
     summary: 'Asks this node to start an election now, with a pre-vote.',
     errors: [],
   }),
+  'node.trustDisk': method({
+    params: noParams,
+    result: () => z.object({ lifted: z.boolean().describe('False if the node had no such verdict.') }),
+    role: 'admin',
+    summary: "Lifts the verdict that this node's disk is out of date, so that it votes again with the data that it has.",
+    errors: ['STORAGE_FULL'],
+  }),
   'node.event': method({
     params: nodeEventSchema,
     result: null,

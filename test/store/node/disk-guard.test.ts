@@ -148,13 +148,21 @@ describe('a disk that went back in time', () => {
     await has('n3', 'precious');
   }, 60_000);
 
-  it('is noticed within one run, by what it has acknowledged', async () => {
+  it('is noticed within one run, and remembers that without the peer until an operator trusts it', async () => {
     await create(THREE);
     await lead('n1');
     save('n3');
     await loseWriteOfN3();
     await start('n1', 'n3');
     await reaches('n3', { halted: { cause: 'older-disk', peer: 'n1' } });
+    await stop('n1', 'n3');
+    await start('n3');
+    expect((await status('n3')).halted).toMatchObject({ cause: 'older-disk', peer: 'n1' });
+    expect(await call('n3', 'node.trustDisk')).toEqual({ lifted: true });
+    expect((await status('n3')).halted).toBeUndefined();
+    await stop('n3');
+    await start('n3');
+    expect(await call('n3', 'node.trustDisk')).toEqual({ lifted: false });
   }, 60_000);
 
   // The image has the mark of a new cluster, so the node voted without asking the members.

@@ -11,7 +11,7 @@ it('lasts while any peer repeats its verdict, and ends when the last one is sile
   };
   const accusers: unknown[] = [];
   const suspension = new Suspension({ inBackground }, (reason) => accusers.push(reason?.peer ?? null));
-  const refuse = (id: string): void => suspension.set(asNodeId(id), { cause: 'older-disk', peer: asNodeId(id) });
+  const refuse = (id: string): void => suspension.set(asNodeId(id), { cause: 'second-copy', peer: asNodeId(id) });
   refuse('n1');
   refuse('n2');
   suspension.set(asNodeId('n1'), null);

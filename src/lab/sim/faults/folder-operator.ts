@@ -177,6 +177,13 @@ export class FolderOperator {
     return wrong;
   }
 
+  /** Runs `trust` on the intact nodes that a wrong folder has halted. */
+  trustIntactNodes(): void {
+    for (const node of this.#cluster.nodes.values())
+      if (node.folder.kind === 'own' && node.replica?.halted?.cause === 'older-disk')
+        node.enter(node.life, () => void node.parts?.trustDisk());
+  }
+
   /** Gives each of these nodes its volume if that is still current, and otherwise an empty disk. */
   returnFolders(nodes: readonly SimNode[]): void {
     this.#mountVolumes(nodes);

@@ -3,7 +3,7 @@
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
-import { parseSingleNodeId } from '../node-set.ts';
+import { parseNodeSet, parseSingleNodeId } from '../node-set.ts';
 import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus } from '../status-report.ts';
 
 const REFRESH_MS = 1_000;
@@ -75,6 +75,17 @@ const elect = defineCommand({
   }),
 });
 
+const trust = defineCommand({
+  name: 'trust',
+  group: 'backup and recovery',
+  summary: 'Let nodes that have halted as out of date continue with the data that they have. Run doctor first.',
+  params: [{ name: 'nodes', kind: 'node-set', summary: 'the nodes whose disks are right: n1,n2', required: true }],
+  examples: ['trust n1,n2'],
+  effect: 'irreversible',
+  needs: 'trust',
+  action: (context, args) => ({ type: 'trust', nodes: parseNodeSet(getRequiredArgument(args, 'nodes'), nodeScope(context)) }),
+});
+
 const stop = defineCommand({
   name: 'stop',
   group: 'clusters',
@@ -87,4 +98,4 @@ const stop = defineCommand({
   action: () => ({ type: 'stop' }),
 });
 
-export const CLUSTER_COMMANDS: readonly CommandSpec[] = [status, nodes, transfer, elect, stop];
+export const CLUSTER_COMMANDS: readonly CommandSpec[] = [status, nodes, transfer, elect, trust, stop];

@@ -1,6 +1,6 @@
 /** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
 import { majority } from '../../../base/majority.ts';
-import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../store/replica/ports.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -99,8 +99,33 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   const when = 'if it stays halted, since it may have writes that the others lack';
   const byOperator =
     cluster.leader === null ? [] : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
-  const remedy = hasWholeMajority(cluster) ? [...start, ...byOperator] : recoverFromLostDisks(cluster);
-  return { ...HALTED, nodes: [id], text, evidence, remedy };
+  const finding = { ...HALTED, nodes: [id], text };
+  if (cluster.leader !== null && hasWholeMajority(cluster)) return { ...finding, evidence, remedy: [...start, ...byOperator] };
+  const sides = cluster.nodes.filter((node) => node.id === id || node.id === halted?.peer).map(describeData);
+  const remedy = [
+    ...(hasWholeMajority(cluster) ? start : recoverFromAccuser(cluster, halted)),
+    ...trustOutdated(cluster, halted),
+  ];
+  return { ...finding, evidence: [...evidence, ...sides], remedy };
+}
+
+function describeData(node: ObservedNode): string {
+  if (!isReporting(node)) return `${node.id} does not answer, so its data cannot be compared.`;
+  const { keys, lastIndex, lastTerm, revision } = node.status;
+  return `${node.id} has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and its log ends at entry ${lastIndex} of term ${lastTerm}.`;
+}
+
+/** While the node with the newer data is down, `recover` would be advised for an old disk. */
+function recoverFromAccuser(cluster: ClusterStatus, halt: Halt | undefined): readonly RemedyStep[] {
+  const accuser = cluster.nodes.find(({ id }) => id === halt?.peer);
+  return accuser === undefined || isReporting(accuser) ? recoverFromLostDisks(cluster) : [startNodes(cluster, [accuser.id])];
+}
+
+/** One intact disk beside two restored ones looks like a rehearsal's folder beside two intact ones, so the operator chooses. */
+function trustOutdated(cluster: ClusterStatus, halt: Halt | undefined): readonly RemedyStep[] {
+  if (halt?.cause !== 'older-disk') return [];
+  const ids = cluster.nodes.filter(({ status }) => status?.halted?.cause === 'older-disk').map(({ id }) => id);
+  return [{ ...runCommand('trust', ids.join(',')), when: `instead, if the folder of ${halt.peer} is the wrong one or is lost` }];
 }
 
 /**

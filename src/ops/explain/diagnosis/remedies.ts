@@ -6,7 +6,7 @@ import { isVerdict } from '../../../store/replica/halt.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { isReporting } from './reports.ts';
+import { isReporting, type ReportingNode } from './reports.ts';
 
 export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
 
@@ -122,9 +122,13 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [byHand(engine.restore)];
   if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
+  // An old disk may have reached a higher term than the intact one.
+  const refusals = ({ status }: ReportingNode): number => Number(isVerdict(status.halted?.cause));
   const [best] = cluster.nodes
     .filter(isReporting)
-    .sort((a, b) => b.status.lastTerm - a.status.lastTerm || b.status.lastIndex - a.status.lastIndex);
+    .sort(
+      (a, b) => refusals(a) - refusals(b) || b.status.lastTerm - a.status.lastTerm || b.status.lastIndex - a.status.lastIndex,
+    );
   if (best === undefined) return [];
   if (best.status.lastIndex === 0)
     return [
@@ -147,10 +151,10 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
   ];
 }
 
-/** A verdict ends with the peer that gave it, so a majority of old disks would serve once that peer has stopped. */
+/** In release 0.5.0 a verdict ends with the peer that gave it, so a majority of old disks would serve once that peer has stopped. */
 function stopRefusedNodes(cluster: ClusterStatus): readonly RemedyStep[] {
   const ids = cluster.nodes.filter(({ status }) => isVerdict(status?.halted?.cause)).map(({ id }) => id);
-  const text = `stop ${joinWithConjunction(ids)} first, because old disks begin to serve when no running node refuses them`;
+  const text = `stop ${joinWithConjunction(ids)} first, because in release 0.5.0 old disks begin to serve when no running node refuses them`;
   return ids.length === 0 ? [] : [onMachines(cluster, ids, text)];
 }
 

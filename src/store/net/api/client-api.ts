@@ -48,6 +48,8 @@ export interface PublicHandlerOptions {
   readonly hostNames?: readonly string[] | undefined;
   /** Default: the node reports none. */
   readonly listClients?: () => ClientSummary[];
+  /** Default: the node has no verdict to lift. */
+  readonly trustDisk?: () => Promise<boolean>;
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
   readonly pollMs?: () => number;
   /** Default: a new registry. */
@@ -86,6 +88,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...nodeMethods(options, pace),
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
     'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])], hostNames: [...(options.hostNames ?? [])] }),
+    'node.trustDisk': async () => ({ lifted: (await options.trustDisk?.()) ?? false }),
     ...adminMethods(options.admin),
     ...memberMethods(options.admin),
     ...createTraceHandlers(options.trace),

@@ -78,6 +78,8 @@ const refusalSchema = lazyValue(() =>
   z.object({
     /** Absent if the refusal may be temporary, or if the refusing node is halted itself. */
     cause: z.enum(['older-disk', 'second-copy']).optional(),
+    /** Whether a second copy is also out of date. Releases before 0.6.0 do not say. */
+    isOlder: z.boolean().optional(),
     /** Where the member's current disk was last seen. */
     url: urlSchema().optional(),
     /** The claim of the refusing node. */

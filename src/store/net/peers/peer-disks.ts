@@ -91,7 +91,9 @@ export class PeerDisks {
         : `another process of ${peer} is connected from ${member.ip}, with the address ${member.url}`;
     // An empty disk on either side has promised nothing, so the applicant may follow when the holder has gone.
     const isRival = hasOverlap && holder.disk?.disk != null && applicant.claim?.state !== 'empty';
-    return isOlder || isRival ? { hint, cause: isSecond ? 'second-copy' : 'older-disk', url: member.url } : { hint };
+    return isOlder || isRival
+      ? { hint, cause: isSecond ? 'second-copy' : 'older-disk', url: member.url, ...(isOlder && { isOlder }) }
+      : { hint };
   }
 
   isOlder(peer: NodeId, applicant: Applicant): boolean {

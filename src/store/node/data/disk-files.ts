@@ -17,6 +17,7 @@ import { toStorageError } from '../../storage/storage-error.ts';
 import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../node-log.ts';
+import { hasFirstStartMark } from './first-start-mark.ts';
 import { isNodeStateEmpty } from './recovered-state.ts';
 
 export const DISK_FILE = 'disk.json';
@@ -27,6 +28,8 @@ export interface OwnDisk {
   readonly life?: string | undefined;
   /** What the node has found itself, and why it must not serve from this disk. */
   readonly halt?: Halt | undefined;
+  /** A peer's verdict that this disk is out of date. */
+  readonly outdated?: Halt | undefined;
 }
 
 /** A data folder, and the cluster that it serves. A separated copy has a new id, and starts both files again. */
@@ -37,7 +40,12 @@ export interface DataPlace {
 }
 
 const ownDiskSchema = lazyValue(() =>
-  z.object({ history: diskHistorySchema(), life: lifeSchema.optional(), halt: haltSchema().optional() }),
+  z.object({
+    history: diskHistorySchema(),
+    life: lifeSchema.optional(),
+    halt: haltSchema().optional(),
+    outdated: haltSchema().optional(),
+  }),
 );
 const peerDisksSchema = lazyValue(() => z.object({ peers: z.record(z.string(), knownDiskSchema()) }));
 
@@ -47,10 +55,12 @@ export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 export async function beginRun(disk: Disk, place: DataPlace, recovered: RecoveredNodeState, log: NodeLogger): Promise<OwnDisk> {
   const isEmpty = isNodeStateEmpty(recovered);
   const schema = ownDiskSchema();
-  const stored = isEmpty ? null : read(place, DISK_FILE, schema, log);
-  // Release 0.4.0 also stores the verdicts of peers. They are judged again.
+  // An empty disk asks all members before it votes, so it needs no verdict, unless it takes its cluster for new.
+  const found = isEmpty && !hasFirstStartMark(place.host.files, place.dataDir) ? null : read(place, DISK_FILE, schema, log);
+  const stored = isEmpty ? null : found;
+  // Release 0.4.0 stores verdicts as `halt`, including those from another history. They are judged again.
   if (stored?.halt !== undefined && !isVerdict(stored.halt.cause)) return stored;
-  const life = stored?.life;
+  const kept = { life: stored?.life, outdated: found?.outdated };
   const history = stored?.history ?? { disk: createId(place), beganEmpty: isEmpty, runs: [] };
   const run = {
     number: (history.runs.at(-1)?.number ?? 0) + 1,
@@ -58,7 +68,7 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     term: recovered.hardState.term,
     index: recovered.offset.index + recovered.entries.length,
   };
-  const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) }, life };
+  const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) }, ...kept };
   try {
     await promisify(writeFileAtomically)(disk, place.dataDir, DISK_FILE, Buffer.from(encodeOwnDisk(place, own)));
     return own;
@@ -68,7 +78,7 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     if (isNamed) throw toStorageError(toError(error), join(place.dataDir, DISK_FILE));
     // A node must start on a full disk. It then continues its last run.
     log('warn', `cannot write ${DISK_FILE}`, { error: errorMessageOf(error) });
-    return { history, life };
+    return { history, ...kept };
   }
 }
 

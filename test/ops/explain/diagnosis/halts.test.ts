@@ -43,6 +43,14 @@ describe('a halted node', () => {
     expect(outage?.fix).toMatch(/^on 127.0.0.1: stop n2 and n3 first.*stop the nodes that still run.*folder of n1/);
   });
 
+  it('waits for the node that refused it, or for trust, and is not recovered from', () => {
+    const older = { cause: 'older-disk', peer: asNodeId('n1') } as const;
+    const cluster = withNode(halt(halt(remote, 'n2', older), 'n3', older), 'n1', { state: 'down' }, null);
+    const [outage] = examine({ ...cluster, leader: null });
+    expect(outage?.fix).toMatch(/start.*if the folder of n1 is the wrong one.*trust n2,n3/);
+    expect(outage?.fix).not.toContain('recover');
+  });
+
   it('is saved from the newest revision, and not restarted, when most nodes have lost their files', () => {
     const [outage] = examine({ ...halt(halt(remote, 'n2', removed, 9), 'n3', removed), leader: null });
     expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*restore n2.backup --node n1=/);

@@ -1,0 +1,22 @@
+/** Lets nodes that have halted as out of date continue with their disks (docs/operate/disks.md). */
+import type { NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { joinWithConjunction as list } from '../../base/text/wording.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
+import type { ClusterActionResult, ClusterStatus } from './driver.ts';
+
+export async function trustDisks(
+  admin: Pick<ClusterClient, 'admin'>,
+  { leader, nodes }: ClusterStatus,
+  ids: readonly NodeId[],
+): Promise<ClusterActionResult> {
+  const halted = nodes.filter(({ id, status }) => ids.includes(id) && status?.halted?.cause === 'older-disk').map(({ id }) => id);
+  if (leader !== null && halted.length > 0)
+    throw new ClusterError(
+      `${leader} leads without ${list(halted)}, so there is no need to risk an old disk. Nothing was changed. Use refill ${halted[0]} instead.`,
+    );
+  const lifted: NodeId[] = [];
+  for (const id of halted) if ((await admin.admin(id, 'node.trustDisk', {}, { retry: false })).lifted) lifted.push(id);
+  const notes = ids.filter((id) => !lifted.includes(id)).map((id) => `${id} has not halted as out of date`);
+  return { text: lifted.length === 0 ? 'nothing was changed' : `lifted the halt of ${list(lifted)}`, fault: null, notes };
+}
