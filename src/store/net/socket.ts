@@ -23,5 +23,6 @@ export interface FrameSocket {
 
 export interface RaftMessagePort {
   send(message: RaftMessage): void;
-  listen(receive: (message: RaftMessage) => void): void;
+  /** `receivePart` is called while a large message is arriving. */
+  listen(receive: (message: RaftMessage) => void, receivePart: () => void): void;
 }

@@ -481,6 +481,10 @@ export class NodeParts {
       random: random.fork('peers'),
       log: this.#wireLog,
       onMessage: (message) => this.#replica.receive(message),
+      onPeerSending: (peer) => {
+        this.#replica.peerSending(peer);
+        this.#transport.repeatReply(peer);
+      },
       onDrop: (message) => this.#onDrop(message, 'no-connection'),
       memberList: () => this.#replica.memberList,
       onPeerMembers: (peer, list) => this.#replica.onPeerMembers(peer, list),

@@ -153,6 +153,9 @@ export class RaftCore {
         if (input.list === null) this.#state.hellos.onFirstReleaseMember(input.peer);
         this.#role.tick();
         break;
+      case 'peer-sending':
+        this.#role.onPeerSending(input.peer);
+        break;
       case 'peer-closed':
         this.#state.hellos.onPeerClosed(input.peer);
         this.#role.onPeerClosed(input.peer);

@@ -192,6 +192,8 @@ export type RaftCoreInput =
   | { readonly type: 'no-room'; readonly seq: number }
   /** The full disk may have free space again, so the log entries that were held back can be written. */
   | { readonly type: 'room' }
+  /** A part of a large message has arrived. It shows that `peer` is alive, and says nothing about its term or its log. */
+  | { readonly type: 'peer-sending'; readonly peer: NodeId }
   /** The connection from `peer` closed. If it was the leader, a follower need not wait for the whole election timeout. */
   | { readonly type: 'peer-closed'; readonly peer: NodeId }
   /**

@@ -256,6 +256,11 @@ export class Replica {
     } else this.#accept({ type: 'message', message });
   }
 
+  /** Called while a large message of `peer` is arriving. */
+  peerSending(peer: NodeId): void {
+    this.#accept({ type: 'peer-sending', peer });
+  }
+
   peerOpened(peer: NodeId): void {
     this.#accept({ type: 'peer-opened', peer });
   }

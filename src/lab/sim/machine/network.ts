@@ -30,8 +30,8 @@ export interface SimNetworkOptions {
 const TEXT_EVERY = 8;
 /** Keeps the frames of a link in order, although the sums of their times are rounded. */
 const GAP_MS = 1e-6;
-/** A message that occupies its link for longer than this arrives in parts. */
-const PART_MS = 500;
+/** A message that occupies its link for longer than this arrives in parts. A TLS record takes as long at 1 Mbit/s. */
+const PART_MS = 130;
 /** No router queues more than this. The rest waits in the sender's socket. */
 const MAX_QUEUED_MS = 5_000;
 const LARGE_UNITS = 64 * 1_024;
@@ -101,7 +101,7 @@ export class SimNetwork implements SimCarrier {
     const sendMs = link.distanceMs === 0 ? 0 : sendTimeOf(this.#options.distances, message);
     const travelMs = this.#travelMs(link, this.latency(), sendMs);
     const arriveInPart = (): void => {
-      if (isOpen()) other.bytesRead += 1;
+      if (isOpen()) other.owner?.enter(other.receivePart);
     };
     for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS) queue.after(travelMs - leftMs, arriveInPart);
     if (this.flights === null) queue.after(travelMs, arrive);

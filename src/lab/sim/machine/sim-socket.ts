@@ -49,8 +49,8 @@ export class SimSocket implements FrameSocket {
   readonly CLOSED = STATE.closed;
   readonly bufferedAmount = 0;
   readyState: number = STATE.connecting;
-  /** Grows while a large message is arriving over a slow link, as that of a TCP socket does. */
-  bytesRead = 0;
+  /** Called while a large message is arriving over a slow link. */
+  receivePart: () => void = () => {};
   /** The link on which this end sends. */
   readonly link: SimLink;
   /** Null until a port has taken the handshake. */
@@ -65,7 +65,8 @@ export class SimSocket implements FrameSocket {
 
   readonly raft: RaftMessagePort = {
     send: (message) => this.#network.carry(message, this),
-    listen: (receive) => {
+    listen: (receive, receivePart) => {
+      this.receivePart = receivePart;
       this.#receiveMessage = receive;
     },
   };

@@ -4,6 +4,8 @@
  * elect another leader, or the leader would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
  * acknowledge no new entry, confirm no new read and extend no leader lease. A node that hangs serves no client and repeats
  * nothing.
+ *
+ * A follower also repeats its last reply while a large message is arriving, since the leader's heartbeats are queued after it.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { AppendReply, AppendRequest, RaftMessage, RaftStatus } from '../../raft/messages.ts';
@@ -53,6 +55,15 @@ export class HeartbeatRepeater implements RaftTransport {
 
   flush(): void {
     this.#inner.flush?.();
+  }
+
+  /** Called while a message of `peer` is arriving. If that is the leader, it gets one reply in each heartbeat interval. */
+  repeatReply(peer: NodeId): void {
+    const { clock, heartbeatMs } = this.#options;
+    const last = this.#lastSent.get(peer);
+    if (last?.message.type !== 'append-reply' || clock.now() - last.sentAt < heartbeatMs) return;
+    const status = this.#options.status();
+    if (status?.leader === peer && status.term === last.message.term) this.send(last.message);
   }
 
   /** `busyMs` is how long the current turn of the event loop has lasted. */

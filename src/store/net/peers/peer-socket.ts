@@ -6,6 +6,7 @@ import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
 import type { DialHost } from '../connect.ts';
 import type { onClientWork } from '../long-turn.ts';
+import { connectionFeatures } from '../rpc/connection-features.ts';
 import { FrameWriter, flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import { type ConnectionLivenessOptions, LivenessMonitor } from '../rpc/liveness-monitor.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -24,8 +25,10 @@ export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCu
   readonly log: NetworkLogger;
   /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
   readonly onMessage?: (message: RaftMessage) => void;
+  /** Called when bytes of a frame have arrived, and the rest is still on its way. */
+  readonly onPart?: () => void;
   readonly onReport?: (report: DiskReport) => void;
-  /** Called with each frame and each ping from the peer. `isReport`: the frame is a report about its disk. */
+  /** Called with each frame, part of a frame and ping from the peer. `isReport`: the frame is a report about its disk. */
   readonly onHeard?: (isReport: boolean) => void;
   readonly onClose: (why: string) => void;
 }
@@ -57,7 +60,8 @@ export class PeerSocket {
     socket.raft?.listen((message) => {
       this.#noteFrame();
       options.onMessage?.(message);
-    });
+    }, () => this.#notePart());
+    if (options.onPart !== undefined) onPartialFrame(socket, () => this.#notePart());
     // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
@@ -160,11 +164,35 @@ export class PeerSocket {
     this.#options.onHeard?.(isReport);
   }
 
+  #notePart(): void {
+    if (!this.isOpen) return;
+    this.#noteFrame();
+    this.#options.onPart?.();
+  }
+
   #abort(why: string): void {
     this.#whyAborted = `the connection was dropped: ${why}`;
     this.#options.log('info', 'connection cut', { peer: this.#options.peer, why });
     this.#socket.terminate();
   }
+}
+
+/**
+ * Calls `listener` for each piece of the stream that completes no frame. Pings and reports must not count, since a node also sends
+ * them when it does not lead. The WebSocket has subscribed to the stream first, so it has parsed the piece by then.
+ */
+function onPartialFrame(socket: FrameSocket, listener: () => void): void {
+  let hasFrame = false;
+  const noteFrame = (): void => {
+    hasFrame = true;
+  };
+  socket.on('message', noteFrame);
+  socket.on('ping', noteFrame);
+  socket.on('pong', noteFrame);
+  connectionFeatures(socket).stream?.on('data', () => {
+    if (!hasFrame) listener();
+    hasFrame = false;
+  });
 }
 
 /** A follower that has synced several appends at once acknowledges only the newest. */

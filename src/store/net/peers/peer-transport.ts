@@ -42,6 +42,8 @@ export interface PeerTransportOptions {
   readonly log: NetworkLogger;
   /** Called with each valid Raft message from a peer, whose identity was authenticated. */
   readonly onMessage: (message: RaftMessage) => void;
+  /** Called repeatedly while a large message of a peer is arriving. */
+  readonly onPeerSending?: (peer: NodeId) => void;
   /** Called for a message that is not sent, because its connection is down or full. */
   readonly onDrop?: (message: RaftMessage) => void;
   /** Called when this node's outgoing connection to a peer is open, so that Raft messages can be sent to it. */
@@ -190,6 +192,7 @@ export class PeerTransport implements RaftTransport {
         if (admitted) disks?.peers.received(admitted, message);
         this.#votes.receive(message);
       },
+      onPart: () => this.#options.onPeerSending?.(id),
       onReport: (report) => {
         if (admitted) disks?.peers.reported(id, admitted, report);
       },

@@ -129,6 +129,6 @@ export class LivenessMonitor {
 }
 
 function bytesReadFrom(socket: FrameSocket): number {
-  const source = connectionFeatures(socket).stream ?? socket;
-  return 'bytesRead' in source ? Number(source.bytesRead) : 0;
+  const { stream } = connectionFeatures(socket);
+  return stream !== null && 'bytesRead' in stream ? Number(stream.bytesRead) : 0;
 }

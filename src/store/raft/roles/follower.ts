@@ -67,6 +67,11 @@ export class RaftFollower extends RaftRoleHandler {
     state.timer.restart(state.now);
   }
 
+  /** The leader's heartbeats are queued after its large message, so the bytes of that message count instead. */
+  override onPeerSending(peer: NodeId): void {
+    if (peer === this.#state.leaderHint) this.#onLeaderHeard(peer);
+  }
+
   override onPeerClosed(peer: NodeId): void {
     const state = this.#state;
     if (peer !== state.leaderHint) return;

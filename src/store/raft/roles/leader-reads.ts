@@ -21,8 +21,8 @@ export class LeaderReads {
   readonly #reads = new ReadIndexRounds();
   readonly #poll: ReadPoll;
   /**
-   * Whether a peer rejects entries that it had acknowledged: it may have lost its disk. The next read round shows whether the
-   * rejection is only out of date.
+   * Whether a peer may have lost its disk, since it rejects entries that it had acknowledged, or pieces of a snapshot. Its answer
+   * to the next read round decides.
    */
   isInDoubt = false;
   #isRoundRequested = false;
@@ -59,10 +59,10 @@ export class LeaderReads {
     return this.#reads.round + 1;
   }
 
-  /** Fails linearizable reads that have waited for two election timeouts. */
+  /** Fails linearizable reads that got no round within two election timeouts, or whose round stays unconfirmed. */
   expire(): void {
     const { electionMs, now } = this.#state;
-    this.#answer(this.#reads.expire(now - 2 * electionMs), null);
+    this.#answer(this.#reads.expire(now, 2 * electionMs), null);
   }
 
   abandon(): void {

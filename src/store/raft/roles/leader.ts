@@ -247,6 +247,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
     this.#sendAppends();
+    this.#sendPieces();
     this.#reads.onSent();
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
@@ -266,7 +267,6 @@ export class RaftLeader extends RaftRoleHandler {
     let hasHeld = false;
     let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
     for (const progress of followers.values()) {
-      sendSnapshotPieces(this.#state, progress);
       const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
       const hasEntries = canSendEntries(this.#state, progress);
       if (!mustSendNow && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
@@ -281,6 +281,14 @@ export class RaftLeader extends RaftRoleHandler {
       }
     }
     this.#pacer.onSent(hasHeld);
+  }
+
+  /** Called after `#sendAppends`, since the pieces leave after the other messages of a turn. */
+  #sendPieces(): void {
+    for (const progress of this.#followers.byId.values()) {
+      sendSnapshotPieces(this.#state, progress);
+      if (progress.needsRoundForPieces(this.#state.now)) this.#reads.isInDoubt = true;
+    }
   }
 
   #append({ kind, data, time }: Pick<LogEntry, 'kind' | 'data' | 'time'>): LogEntryId {

@@ -26,9 +26,13 @@ interface SnapshotTransfer {
   /** Offset at which the peer's newest answer wanted the next piece of the snapshot to begin. */
   wanted: number;
   sent: number;
-  /** Time at which unanswered pieces of the snapshot are sent again. */
+  /** Time at which unanswered pieces of the snapshot are overdue. */
   waitUntil: Millis;
+  /** The newest read round that was sent before the last piece. */
+  readRound: number;
 }
+
+const isOverdue = ({ acknowledged, sent, waitUntil }: SnapshotTransfer, now: Millis): boolean => sent > acknowledged && now >= waitUntil;
 
 interface Inflight {
   readonly last: LogIndex;
@@ -210,7 +214,7 @@ export class Progress {
   becomeSnapshot(snapshot: SnapshotContentId, now: Millis): void {
     this.becomeProbe(this.#nextIndex);
     this.#state = 'snapshot';
-    this.#snapshotTransfer = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now };
+    this.#snapshotTransfer = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now, readRound: 0 };
   }
 
   /**
@@ -225,7 +229,7 @@ export class Progress {
   ): { readonly offset: number; readonly count: number } | null {
     const sending = this.#snapshotTransfer;
     if (sending === null) return null;
-    if (sending.sent > sending.acknowledged && now >= sending.waitUntil) {
+    if (isOverdue(sending, now) && this.readRound > sending.readRound) {
       // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
       sending.acknowledged = Math.min(sending.acknowledged, sending.wanted);
       sending.sent = sending.acknowledged;
@@ -235,7 +239,17 @@ export class Progress {
     if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
+    sending.readRound = this.#readRoundSent;
     return { offset: sent, count };
+  }
+
+  /**
+   * Whether the leader must begin a read round to find out if overdue pieces are lost. They are lost if the peer answers a round
+   * that was sent after them. Otherwise the link is only slow, and copies would clog it.
+   */
+  needsRoundForPieces(now: Millis): boolean {
+    const sending = this.#snapshotTransfer;
+    return sending !== null && isOverdue(sending, now) && this.#readRoundSent <= sending.readRound;
   }
 
   /** Called when the peer asks for the piece at byte `next`. That is 0 if the peer has lost the earlier pieces. */

@@ -19,6 +19,12 @@ interface Round {
 }
 
 /**
+ * A round that was sent may take this many times the timeout, since it can be queued after large entries on a narrow link. A
+ * leader that hears no majority steps down much earlier, which fails its reads too.
+ */
+const SENT_ROUND_TIMEOUTS = 20;
+
+/**
  * The leader's rounds of confirmation for linearizable reads. Reads that arrive together share a round. Its number is unique in
  * the term and travels on append requests. An answer with this number was given after the read arrived, by a member that knew of
  * no newer leader then.
@@ -39,10 +45,11 @@ export class ReadIndexRounds {
     return this.#rounds.length > 0;
   }
 
-  /** Time at which the longest waiting read has waited for `timeoutMs`; Infinity if none waits. */
+  /** Time at which the longest waiting read expires; Infinity if none waits. */
   deadline(timeoutMs: number): Millis {
-    const oldest = this.#rounds[0]?.startedAt ?? this.#waitingSince;
-    return asMillis(oldest === null ? Number.POSITIVE_INFINITY : oldest + timeoutMs);
+    const sentAt = this.#rounds[0]?.startedAt ?? Number.POSITIVE_INFINITY;
+    const waitingSince = this.#waitingSince ?? Number.POSITIVE_INFINITY;
+    return asMillis(Math.min(sentAt + SENT_ROUND_TIMEOUTS * timeoutMs, waitingSince + timeoutMs));
   }
 
   add(reader: ReadIndexRequester, now: Millis): void {
@@ -74,12 +81,12 @@ export class ReadIndexRounds {
     }
   }
 
-  /** Removes and returns the reads that have waited since `start` or longer. */
-  expire(start: number): readonly ReadIndexRequester[] {
+  /** Removes and returns the reads that have waited too long. */
+  expire(now: Millis, timeoutMs: number): readonly ReadIndexRequester[] {
     const failed: ReadIndexRequester[] = [];
-    while (this.#rounds[0] !== undefined && this.#rounds[0].startedAt <= start)
+    while (this.#rounds[0] !== undefined && this.#rounds[0].startedAt + SENT_ROUND_TIMEOUTS * timeoutMs <= now)
       failed.push(...(this.#rounds.shift()?.readers ?? []));
-    if (this.#waitingSince !== null && this.#waitingSince <= start) failed.push(...this.#takeWaiting());
+    if (this.#waitingSince !== null && this.#waitingSince + timeoutMs <= now) failed.push(...this.#takeWaiting());
     return failed;
   }
 

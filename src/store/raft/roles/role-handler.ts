@@ -41,6 +41,7 @@ export abstract class RaftRoleHandler {
   onReadIndexRequest(_request: ReadIndexRequest): void {}
   onReadIndexReply(_reply: ReadIndexReply): void {}
   onPersisted(): void {}
+  onPeerSending(_peer: NodeId): void {}
   onPeerClosed(_peer: NodeId): void {}
   /** Called once before every Ready, so that the role sends what it has collected. */
   beforeReady(): void {}

@@ -21,8 +21,8 @@ export function canSendEntries(state: RaftState, progress: Progress): boolean {
 
 /**
  * The size is limited, since leader and follower each process a message in one turn. It starts small and grows with what the
- * follower has acknowledged. On a slow link, a new leader's whole backlog in one message would hold up its heartbeats, and it
- * would be deposed before it has committed anything.
+ * follower has acknowledged. On a slow link, a new leader's whole backlog in one message would be acknowledged only at
+ * its end, and a broken connection would lose all of it.
  */
 export function nextAppendBatch(
   state: RaftState,
