@@ -20,6 +20,13 @@ import { LeaseMonitor } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
 import { MembershipMonitor } from './membership-monitor.ts';
 
+export interface CheckedAnswer {
+  readonly at: LogEntryId;
+  readonly reply: KvCommandReply;
+  /** For a retry, the index of the entry that has executed the write. */
+  readonly executedAt?: number;
+}
+
 /** Name of the simulation's reference state machine in messages about nodes with different states. */
 const REFERENCE = 'one machine that applies the log once';
 
@@ -195,11 +202,11 @@ export class SimInvariantMonitor {
   }
 
   /** A node answers a write only when it is committed, and with the right reply. */
-  answered(at: LogEntryId, reply: KvCommandReply): void {
+  answered({ at, reply, executedAt = at.index }: CheckedAnswer): void {
     this.acknowledgedEntry(at);
     // Which reply of a batch belongs to a put is checked through its value (`checkHappened`).
-    const expected = this.model.repliesAt(at.index);
-    const isExpected = expected.some((each) => isSame(each, reply));
+    const expected = this.model.repliesAt(executedAt);
+    const isExpected = executedAt <= at.index && expected.some((each) => isSame(each, reply));
     assert(isExpected, 'the answer is what the log says', () => ({ at, reply, expected }));
   }
 
@@ -209,8 +216,9 @@ export class SimInvariantMonitor {
   }
 
   /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
-  acknowledged(at: LogEntryId, reply: KvCommandReply, floor: number): void {
-    this.answered(at, reply);
+  acknowledged(answer: CheckedAnswer, floor: number): void {
+    const { at, reply } = answer;
+    this.answered(answer);
     if (!('revision' in reply)) return;
     const isLater = hasChanged(reply) ? reply.revision > floor : reply.revision >= floor;
     assert(isLater, 'a write comes after all that ended before it began', () => ({ at, reply, floor }));

@@ -43,7 +43,7 @@ import { readRangeAtRevision } from './past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
 import { RevisionView } from './revision-view.ts';
-import { type ClientSessionLimits, SessionTable } from './session-table.ts';
+import { type ClientSessionLimits, type KeptReply, SessionTable } from './session-table.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
   hashClientSession,
@@ -155,6 +155,10 @@ export class KvMachine {
 
   hasUsedSequence(session: number, sequence: number): boolean {
     return this.#sessions.hasUsed(session, sequence);
+  }
+
+  keptReply(session: number, sequence: number): KeptReply | null {
+    return this.#sessions.keptReply(session, sequence);
   }
 
   get leases(): ReadonlyMap<number, Lease> {

@@ -23,6 +23,12 @@ interface Session {
 /** Must be equal on all replicas, which would otherwise drop different sessions and differ in their state. */
 export type ClientSessionLimits = { readonly [Name in 'sessions' | 'sessionReplies' | 'sessionReplyUnits']: number };
 
+/** The reply that a retry of an applied write gets, and the index of its session's newest entry. */
+export interface KeptReply {
+  readonly reply: KvCommandReply;
+  readonly usedAt: number;
+}
+
 /** A copy of one client session, for state hashes and snapshots. */
 export interface ClientSessionRecord {
   readonly id: number;
@@ -104,6 +110,12 @@ export class SessionTable {
   hasUsed(id: number, sequence: number): boolean {
     const session = this.#sessions.get(id);
     return session !== undefined && (sequence <= session.forgotten || session.replies.has(sequence));
+  }
+
+  keptReply(id: number, sequence: number): KeptReply | null {
+    const session = this.#sessions.get(id);
+    const reply = session?.replies.get(sequence);
+    return session === undefined || reply === undefined ? null : { reply, usedAt: session.usedAt };
   }
 
   /** Iterates over all client sessions, least recently used first. */

@@ -1,4 +1,5 @@
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import { defined } from '../../base/defined.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { sameUrl } from '../../base/same-url.ts';
@@ -153,7 +154,8 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
         if (outcome.ok) resolve(outcome);
-        else if (outcome.detail !== undefined) reject(new RpcError(outcome.error, { detail: outcome.detail }));
+        else if (outcome.detail !== undefined)
+          reject(new RpcError(outcome.error, defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs })));
         else reject(this.#refusal(outcome.error));
       };
       this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal, batch);

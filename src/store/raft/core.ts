@@ -33,7 +33,7 @@ import type { RaftCoreOptions } from './options.ts';
 import { ReadyAssembler } from './ready-assembler.ts';
 import { type ElectionStage, RaftCandidate } from './roles/candidate.ts';
 import { RaftFollower } from './roles/follower.ts';
-import { RaftLeader } from './roles/leader.ts';
+import { type LeaderBacklog, RaftLeader } from './roles/leader.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 import { answerVoteRequest } from './roles/voting.ts';
 import { RaftState } from './state.ts';
@@ -134,8 +134,7 @@ export class RaftCore {
     this.#advanceTo(now);
     switch (input.type) {
       case 'tick':
-        this.#state.hellos.tick();
-        if (!this.#state.emptyDisk.isHeldBack) this.#role.tick();
+        this.#tick();
         break;
       case 'message':
         this.#receive(input.message);
@@ -149,9 +148,7 @@ export class RaftCore {
         this.#state.hellos.onPeerOpened(input.peer);
         break;
       case 'peer-members':
-        this.#state.peerLists.set(input.peer, input.list);
-        if (input.list === null) this.#state.hellos.onFirstReleaseMember(input.peer);
-        this.#role.tick();
+        this.#onPeerMembers(input.peer, input.list);
         break;
       case 'peer-sending':
         this.#role.onPeerSending(input.peer);
@@ -185,6 +182,17 @@ export class RaftCore {
       default:
         assertUnreachable(input);
     }
+  }
+
+  #tick(): void {
+    this.#state.hellos.tick();
+    if (!this.#state.emptyDisk.isHeldBack) this.#role.tick();
+  }
+
+  #onPeerMembers(peer: NodeId, list: VoterList | null): void {
+    this.#state.peerLists.set(peer, list);
+    if (list === null) this.#state.hellos.onFirstReleaseMember(peer);
+    this.#role.tick();
   }
 
   #onDiskEvent(input: Extract<RaftCoreInput, { readonly type: 'persisted' | 'no-room' | 'room' }>): void {
@@ -248,6 +256,11 @@ export class RaftCore {
   get areMembersCommitted(): boolean {
     const { commitIndex, emptyDisk, membership } = this.#state;
     return membership.since <= commitIndex && !emptyDisk.needsAnswers;
+  }
+
+  /** Null if this node does not lead. */
+  get backlog(): LeaderBacklog | null {
+    return this.#role instanceof RaftLeader ? this.#role.backlog : null;
   }
 
   get isLeader(): boolean {

@@ -4,9 +4,11 @@
  * the core accepts move to `PendingReplies`. The others fail here, and have definitely not happened.
  *
  * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.
+ * Writes stay in the queue, in their order, while `WriteAdmission` has no room. A retry of a write that is in the log needs none.
  */
 
-import type { Millis, WallClockTime } from '../../base/brand.ts';
+import { assert } from '../../base/assert.ts';
+import { asLogIndex, type LogIndex, type Millis, type WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeBatch, fitsInBatch } from '../kv/batch-text.ts';
@@ -16,31 +18,46 @@ import { BATCH_FEATURE, explainMemberBlockingFeatures } from '../raft/members/fe
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
 import { includesWrite, type PendingReplies, type QueuedLinearizableRead, type QueuedProposal } from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
+import { WriteAdmission } from './write-admission.ts';
 
 /** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
 const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 
+/** A retry carries the write's bytes to the leader again, perhaps over the same narrow link. */
+const CONGESTED_RETRY_MS = 250;
+const CANNOT_COMMIT_IN_TIME =
+  'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
+
+interface AppliedState {
+  readonly machine: Pick<KvMachine, 'hasUsedSequence' | 'keptReply'>;
+  readonly index: LogIndex;
+}
+
 export class CallQueue {
   readonly #core: RaftCore;
   readonly #pendingReplies: PendingReplies;
-  readonly #machine: () => Pick<KvMachine, 'hasUsedSequence'>;
+  readonly #applied: AppliedState;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
   /** The writes that have passed their checks and will form the next entry. It is empty between two turns. */
   #entry: QueuedProposal[] = [];
   #entryUnits = 0;
+  /** Null unless this node leads. */
+  #admission: WriteAdmission | null = null;
+  /** The size of the writes in `proposals` that wait for room in the backlog. */
+  #heldUnits = 0;
   proposals: QueuedProposal[] = [];
   reads: QueuedLinearizableRead[] = [];
 
   constructor(
     core: RaftCore,
     pendingReplies: PendingReplies,
-    machine: () => Pick<KvMachine, 'hasUsedSequence'>,
+    applied: AppliedState,
     { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
   ) {
     this.#core = core;
     this.#pendingReplies = pendingReplies;
-    this.#machine = machine;
+    this.#applied = applied;
     this.#clock = clock;
     this.#limits = queueLimits;
   }
@@ -57,8 +74,34 @@ export class CallQueue {
 
   /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
   submitToCore(now: Millis): void {
+    this.#heldUnits = 0;
+    if (!this.#core.isLeader) this.#admission = null;
     if (this.proposals.length > 0) this.#propose(now);
     if (this.reads.length > 0) this.#read(now);
+  }
+
+  /** Called after the committed entries were applied. Returns whether waiting writes need another turn. */
+  afterTurn(now: Millis): boolean {
+    const { backlog } = this.#core;
+    if (backlog === null) return this.#heldUnits > 0;
+    this.#admission ??= new WriteAdmission();
+    this.#admission.update(now, backlog.unreceivedUnits);
+    return this.#heldUnits > 0 && this.#admission.hasRoom;
+  }
+
+  /** If this leader has appended or applied an earlier attempt of the write, gives the call that outcome and returns true. */
+  answerRetry({ deadline, done, request }: Pick<QueuedProposal, 'deadline' | 'done' | 'request'>): boolean {
+    const core = this.#core;
+    if (request === null || !core.isLeader) return false;
+    if (this.#pendingReplies.join(request, core.term, deadline, done)) return true;
+    const kept = this.#applied.machine.keptReply(request.session, request.sequence);
+    if (kept === null) return false;
+    // The session does not keep the index of each write, so the response names the nearest known entry that is not before it.
+    const index = core.termAt(asLogIndex(kept.usedAt)) === null ? this.#applied.index : asLogIndex(kept.usedAt);
+    const term = core.termAt(index);
+    assert(term !== null, 'the log knows the term of the last applied entry', () => index);
+    done({ ok: true, reply: kept.reply, at: { index, term }, isRetry: true });
+    return true;
   }
 
   /** Fails all queued client calls with `error`. The outcome is definite: none of them was proposed. */
@@ -74,12 +117,14 @@ export class CallQueue {
     for (const call of queued) {
       const { data, deadline, done } = call;
       if (!this.#joinsEntry(call)) this.#appendEntry(now, time);
+      if (this.answerRetry(call)) continue;
       // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
       if (deadline <= now) {
         done({ ok: false, error: 'NO_QUORUM' });
         continue;
       }
       if (!this.#checkFeature(call, now)) continue;
+      if (this.#entry.length === 0 && !this.#checkRoom(call, now)) continue;
       if (!this.#checkOrder(call)) continue;
       this.#entry.push(call);
       this.#entryUnits += data.length;
@@ -103,6 +148,7 @@ export class CallQueue {
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
     const result = this.#core.propose(now, time, data);
+    if (result.ok) this.#admission?.appended(now, data.length);
     // The writes of one call have the same deadline.
     if (result.ok) this.#pendingReplies.addProposal(result.at, first.deadline, writes);
     else for (const { done } of writes) done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
@@ -119,6 +165,23 @@ export class CallQueue {
     return false;
   }
 
+  /** Whether the write may begin an entry. If not, it is refused, or queued again until the backlog has shrunk. */
+  #checkRoom(call: QueuedProposal, now: Millis): boolean {
+    const admission = this.#admission;
+    if (admission === null) return true;
+    const { appendBy, data, deadline, done } = call;
+    const isTooLate = admission.isTooLate(now, deadline, data.length, this.#heldUnits);
+    if (admission.hasRoom && !isTooLate) return true;
+    if (isTooLate || now >= appendBy)
+      done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: CONGESTED_RETRY_MS });
+    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done({ ok: false, error: 'OVERLOADED' });
+    else {
+      this.proposals.push(call);
+      this.#heldUnits += data.length;
+    }
+    return false;
+  }
+
   /**
    * Refuses a write unless each write that it names in `after` is applied, was appended by this leader, or precedes it in its batch. Such an entry commits
    * whenever a later one of the same log does, so the order holds under every later leader, of whatever release.
@@ -126,11 +189,11 @@ export class CallQueue {
   #checkOrder({ done, request }: QueuedProposal): boolean {
     if (request?.after === undefined) return true;
     const { after, session } = request;
-    const { isLeader, lastIndex: index, term } = this.#core;
+    const { isLeader, term } = this.#core;
     const isInLog = (sequence: number): boolean =>
       includesWrite(this.#entry, session, sequence) ||
-      this.#machine().hasUsedSequence(session, sequence) ||
-      this.#pendingReplies.hasAppended(session, sequence, { index, term });
+      this.#applied.machine.hasUsedSequence(session, sequence) ||
+      this.#pendingReplies.hasAppended(session, sequence, term);
     if (!isLeader) done({ ok: false, error: 'NOT_LEADER' });
     else if (after.every(isInLog)) return true;
     else done({ ok: false, error: 'OVERLOADED', detail: 'An earlier write that this one must follow has not arrived.' });

@@ -1,4 +1,4 @@
-import { asLogIndex, type LogIndex, type Millis } from '../../base/brand.ts';
+import type { LogIndex, Millis, Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { KvCommandReply, SessionRequestId } from '../kv/commands.ts';
 import type { Feature } from '../raft/members/features.ts';
@@ -6,18 +6,23 @@ import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts'
 import type { LogEntryId } from '../raft/stored-state.ts';
 
 export type ProposalOutcome =
-  | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId }
+  | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId; readonly isRetry?: true }
   /** The write failed. `detail` has the cause and the next step, if the error kind alone does not give them. */
-  | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string };
+  | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string; readonly retryAfterMs?: number };
 export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
 
 type WaitingWrite = Pick<QueuedProposal, 'done' | 'request'>;
 
+/** One attempt of a write that waits for the outcome of an entry. */
+interface WaitingCall extends Pick<QueuedProposal, 'deadline' | 'done'> {
+  /** The place of the write in the entry. */
+  readonly position: number;
+}
 interface WaitingProposal {
-  /** The writes of the entry, in its order. */
-  writes: readonly WaitingWrite[];
   readonly at: LogEntryId;
-  readonly deadline: Millis;
+  /** The numbers of the entry's writes, in its order. */
+  readonly requests: readonly (SessionRequestId | null)[];
+  calls: WaitingCall[];
 }
 interface WaitingRead {
   readonly deadline: Millis;
@@ -31,6 +36,8 @@ export interface QueuedProposal {
   readonly data: string;
   readonly request: SessionRequestId | null;
   readonly deadline: Millis;
+  /** The write waits until then for room in the backlog. Its refusal must reach the caller before the deadline. */
+  readonly appendBy: Millis;
   /**
    * Feature that all members must support for this command; null if every release supports it. Members that have
    * reported nothing may still be starting, so the call waits for them until `waitUntil`.
@@ -47,13 +54,13 @@ export interface QueuedLinearizableRead {
   readonly done: (outcome: LinearizableReadOutcome) => void;
 }
 
-const NO_WRITES: readonly WaitingWrite[] = [];
 const ignoreOutcome = (): void => {};
 
 /**
  * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done` is called exactly once.
  *
  * `CallQueue` adds writes under the index of their entry, and the replica ends them with `applied`, `truncated` or `skippedTo`.
+ * An entry's record outlives the deadline of its calls, so that a retry can `join` it instead of being appended again.
  * A read is added under its ticket. It gets its read index from `granted`, and `answerReads` answers it once that index is
  * applied. `expire` and `abandon` fail the calls that remain.
  *
@@ -62,6 +69,8 @@ const ignoreOutcome = (): void => {};
  */
 export class PendingReplies {
   readonly #proposals = new Map<LogIndex, WaitingProposal>();
+  /** The index of each write in `#proposals`, by session and sequence number. */
+  readonly #indexes = new Map<number, Map<number, LogIndex>>();
   readonly #reads = new Map<ReadIndexTicket, WaitingRead>();
   #granted: GrantedRead[] = [];
   #writeCount = 0;
@@ -82,17 +91,30 @@ export class PendingReplies {
     // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
     // outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
-    this.#proposals.set(at.index, { at, deadline, writes });
+    const requests = writes.map(({ request }) => request);
+    this.#proposals.set(at.index, { at, requests, calls: writes.map(({ done }, position) => ({ deadline, done, position })) });
+    for (const request of requests) {
+      if (request === null) continue;
+      const indexes = this.#indexes.get(request.session) ?? new Map<number, LogIndex>();
+      this.#indexes.set(request.session, indexes.set(request.sequence, at.index));
+    }
     this.#writeCount += writes.length;
   }
 
-  /** Whether a write that waits here was appended in the term of `last`. It searches backwards, since it is usually recent. */
-  hasAppended(session: number, sequence: number, last: LogEntryId): boolean {
-    for (let index: number = last.index; index > last.index - this.#proposals.size; index -= 1) {
-      const waiting = this.#proposals.get(asLogIndex(index));
-      if (waiting?.at.term === last.term && includesWrite(waiting.writes, session, sequence)) return true;
-    }
-    return false;
+  /** Whether this node has appended the write in `term`, and has not applied it yet. */
+  hasAppended(session: number, sequence: number, term: Term): boolean {
+    return this.#find(session, sequence, term) !== undefined;
+  }
+
+  /** Lets a retry wait for the entry of an earlier attempt. Returns false unless that was appended in `term`. */
+  join({ sequence, session }: SessionRequestId, term: Term, deadline: Millis, done: QueuedProposal['done']): boolean {
+    const waiting = this.#find(session, sequence, term);
+    if (waiting === undefined) return false;
+    // The writes of one entry belong to one session.
+    const position = waiting.requests.findIndex((request) => request?.sequence === sequence);
+    waiting.calls.push({ deadline, position, done: (outcome) => done(outcome.ok ? { ...outcome, isRetry: true } : outcome) });
+    this.#writeCount += 1;
+    return true;
   }
 
   addRead(ticket: ReadIndexTicket, deadline: Millis, done: (outcome: LinearizableReadOutcome) => void): void {
@@ -106,7 +128,7 @@ export class PendingReplies {
   applied(at: LogEntryId, replies: readonly KvCommandReply[]): void {
     const waiting = this.#take(at.index);
     if (waiting === undefined) return;
-    for (const [position, { done }] of waiting.writes.entries()) {
+    for (const { done, position } of waiting.calls) {
       const reply = replies[position];
       const isOwnEntry = reply !== undefined && waiting.at.term === at.term;
       done(isOwnEntry ? { ok: true, reply, at } : { ok: false, error: 'NOT_LEADER' });
@@ -146,8 +168,13 @@ export class PendingReplies {
 
   /** Fails client calls whose deadline has passed. A write that was proposed may still be applied, so its outcome is unknown. */
   expire(now: Millis): void {
-    for (const [index, waiting] of this.#proposals) {
-      if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'UNKNOWN_OUTCOME' });
+    const isLate = ({ deadline }: WaitingCall): boolean => deadline <= now;
+    for (const waiting of this.#proposals.values()) {
+      if (!waiting.calls.some(isLate)) continue;
+      const late = waiting.calls.filter(isLate);
+      waiting.calls = waiting.calls.filter((call) => !isLate(call));
+      this.#writeCount -= late.length;
+      for (const { done } of late) done({ ok: false, error: 'UNKNOWN_OUTCOME' });
     }
     for (const [ticket, read] of this.#reads) {
       if (read.deadline <= now) this.readFailed(ticket);
@@ -166,17 +193,32 @@ export class PendingReplies {
   }
 
   #settle(index: LogIndex, outcome: ProposalOutcome): void {
-    for (const { done } of this.#take(index)?.writes ?? []) done(outcome);
+    for (const { done } of this.#take(index)?.calls ?? []) done(outcome);
   }
 
   #take(index: LogIndex): WaitingProposal | undefined {
     const waiting = this.#proposals.get(index);
     if (waiting === undefined) return undefined;
     this.#proposals.delete(index);
-    this.#writeCount -= waiting.writes.length;
+    this.#writeCount -= waiting.calls.length;
+    for (const request of waiting.requests) if (request !== null) this.#dropIndex(request, index);
     const taken = { ...waiting };
-    waiting.writes = NO_WRITES;
+    waiting.calls = [];
     return taken;
+  }
+
+  #find(session: number, sequence: number, term: Term): WaitingProposal | undefined {
+    const index = this.#indexes.get(session)?.get(sequence);
+    const waiting = index === undefined ? undefined : this.#proposals.get(index);
+    return waiting?.at.term === term ? waiting : undefined;
+  }
+
+  #dropIndex({ sequence, session }: SessionRequestId, index: LogIndex): void {
+    const indexes = this.#indexes.get(session);
+    // The write may have been appended again in a later term.
+    if (indexes?.get(sequence) !== index) return;
+    indexes.delete(sequence);
+    if (indexes.size === 0) this.#indexes.delete(session);
   }
 
   #takeRead(ticket: ReadIndexTicket): WaitingRead | undefined {

@@ -103,7 +103,7 @@ export class Replica {
       schedule: () => this.#turns.schedule(),
       onMembers: options.onMembers ?? (() => {}),
     });
-    this.#calls = new CallQueue(this.#core, this.#pendingReplies, () => this.machine, options);
+    this.#calls = new CallQueue(this.#core, this.#pendingReplies, this.#state, options);
     this.#snapshotter = new Snapshotter({
       id: options.id,
       store: options.snapshots,
@@ -170,6 +170,7 @@ export class Replica {
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
     if (this.#halted === null) this.states.afterTurn(this.#state.progress.isFarBehind);
     if (!this.#state.hasUnfinishedEntry) this.#serveReaders();
+    if (this.#calls.afterTurn(now)) this.#turns.schedule();
     this.#prepareNextTurn();
   }
 
@@ -320,16 +321,18 @@ export class Replica {
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
     if (refusal !== null) {
-      done({ ok: false, error: refusal });
+      const lacksRoom = refusal === 'OVERLOADED' || refusal === 'STORAGE_FULL';
+      if (lacksRoom && this.#calls.answerRetry({ deadline, done, request })) this.#armExpiry();
+      else done({ ok: false, error: refusal });
       return;
     }
     const now = this.#options.clock.now();
-    // The refusal names the member, so it must reach the caller before the deadline.
-    const waitUntil = asMillis(now + Math.min(((deadline - now) * 3) / 4, FEATURE_REPORT_TIMEOUT_MS));
+    const appendBy = asMillis(now + ((deadline - now) * 3) / 4);
+    const waitUntil = asMillis(Math.min(appendBy, now + FEATURE_REPORT_TIMEOUT_MS));
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
-    this.#calls.proposals.push({ data, deadline, done, needs, request, batch: mayShareEntry ? batch : null });
+    this.#calls.proposals.push({ data, deadline, appendBy, done, needs, request, batch: mayShareEntry ? batch : null });
     this.#turns.schedule();
   }
 

@@ -136,10 +136,14 @@ describe('writes that leave a client together', () => {
       expect(leader.replica?.machine.revision).toBe(3);
       const counts: number[] = [];
       const counter = new WriteCounter(({ writes }) => counts.push(writes));
-      counter.rows(logOf(leader).map(formatRaftLogRow));
+      const log = logOf(leader);
+      expect(log, 'the retries have no entries').toHaveLength(3);
+      // Another leader may append a retry again.
+      const repeated = log.slice(-1).map((entry) => ({ ...entry, index: asLogIndex(4) }));
+      counter.rows([...log, ...repeated].map(formatRaftLogRow));
       counter.applied(2, 0);
       counter.applied(3, 3);
-      counter.applied(logOf(leader).length, 3);
+      counter.applied(4, 3);
       expect(counts, 'the writes that the console counts').toEqual([3, 0]);
     }));
 

@@ -178,8 +178,8 @@ export const STORE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/pending-replies.ts',
-        find: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'UNKNOWN_OUTCOME' });",
-        replace: "if (waiting.deadline <= now) this.#settle(index, { ok: false, error: 'NO_QUORUM' });",
+        find: "for (const { done } of late) done({ ok: false, error: 'UNKNOWN_OUTCOME' });",
+        replace: "for (const { done } of late) done({ ok: false, error: 'NO_QUORUM' });",
       },
     ],
     // The client's own deadline nearly always ends the call before this answer arrives, so few seeds see it.

@@ -253,13 +253,13 @@ describe('read rounds', () => {
     ]);
   });
 
-  it('fail their reads after the timeout, whether or not the round has started', () => {
+  it('fail their reads after the timeout, or much later if the round was sent', () => {
     const reads = new ReadIndexRounds();
     reads.add(1, asMillis(0));
     reads.startRound(at(1), asMillis(10));
     reads.add(2, asMillis(20));
-    expect(reads.deadline(100)).toBe(110);
-    expect([reads.expire(9), reads.expire(10), reads.expire(20)]).toEqual([[], [1], [2]]);
+    expect(reads.deadline(100)).toBe(120);
+    expect([119, 120, 2_009, 2_010].map((now) => reads.expire(asMillis(now), 100))).toEqual([[], [2], [], [1]]);
     expect(reads.deadline(100)).toBe(Number.POSITIVE_INFINITY);
   });
 });

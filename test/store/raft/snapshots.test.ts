@@ -257,7 +257,12 @@ describe('a leader whose log begins after a snapshot', () => {
     // A silent follower is sent nothing; its answer to a heartbeat shows that it is reachable.
     member.hears({ type: 'append-reply', from: N2, term: asTerm(6), matched: asLogIndex(121), hint: at(121, 6) });
     expect(pieces(member)).toHaveLength(before);
+    // On a slow link, the pieces may still be on their way. Only the answer to a later round shows that they are lost.
     behind(member, 20);
+    expect(pieces(member)).toHaveLength(before);
+    member.step({ type: 'tick' });
+    expect(member.last('append-request')).toMatchObject({ readRound: 1 });
+    member.hears({ type: 'append-reply', from: N3, term: asTerm(6), matched: null, hint: at(20, 2), readRound: 1 });
     expect(
       pieces(member)
         .slice(before)

@@ -4,6 +4,7 @@ import { allOperations, type KvCommand, type SessionRequestId } from '../../../s
 import type { AppliedCommandReply } from '../../../store/net/api/service.ts';
 import type { CallProbe } from '../../../store/node/host.ts';
 import { toProposal } from '../../../store/replica/proposal.ts';
+import type { CheckedAnswer } from '../invariant-monitor.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import type { SimClientRequest } from './history.ts';
@@ -14,7 +15,7 @@ export interface SentWrite {
   /** Called when the write reaches a leader that has reason to refuse its feature. */
   readonly onRefusable: () => void;
   /** The latest reply with which a node has answered it. */
-  answer: AppliedCommandReply | null;
+  answer: CheckedAnswer | null;
 }
 
 const nameOf = ({ sequence, session }: SessionRequestId): string => `${session}/${sequence}`;
@@ -76,9 +77,13 @@ export class CallMonitor {
       checkQuota(!isFull || grows || node.disk.failed);
       throw error;
     });
-    checkQuota(!grows);
-    referee.answered(answer.at, answer.reply);
-    if (write !== undefined && answer.reply.type !== 'session-expired') write.answer = answer;
+    const isRetry = answer.isRetry === true && request !== null;
+    checkQuota(!grows || isRetry);
+    const isExpired = answer.reply.type === 'session-expired';
+    const checked = isRetry ? { ...answer, executedAt: referee.model.indexOf(request) ?? 0 } : answer;
+    // A session may have dropped the reply that the log has. The caller checks whether it was allowed to.
+    if (!(isRetry && isExpired)) referee.answered(checked);
+    if (write !== undefined && !isExpired) write.answer = checked;
     return answer;
   }
 }

@@ -197,7 +197,7 @@ export class SimCaller {
     this.succeededFrom = callMs;
     const answer = sent?.write.answer ?? null;
     if (answer !== null) {
-      referee.acknowledged(answer.at, answer.reply, floor);
+      referee.acknowledged(answer, floor);
       const isSame = result.revision === null || ('revision' in answer.reply && answer.reply.revision === result.revision);
       assert(isSame, 'the answer is what the log says', () => ({ answer, result }));
     }

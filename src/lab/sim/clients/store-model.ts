@@ -45,6 +45,7 @@ export class StoreModel {
   readonly #sessions = new Map<number, ModelSession>();
   /** `#replies[i]` has the replies to the commands of the entry at index i + 1. */
   readonly #replies: (readonly KvCommandReply[])[] = [];
+  readonly #indexes = new Map<string, number>();
   /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
   readonly #revisions = new Map<string, Revision>();
   readonly #effects = new Map<string, Revision>();
@@ -91,6 +92,11 @@ export class StoreModel {
     return this.#effects.get(value) ?? null;
   }
 
+  /** The index of the entry that has executed a write; null if none has. */
+  indexOf({ sequence, session }: SessionRequestId): number | null {
+    return this.#indexes.get(`${session}/${sequence}`) ?? null;
+  }
+
   revisionOf({ sequence, session }: SessionRequestId): Revision | null {
     return this.#revisions.get(`${session}/${sequence}`) ?? null;
   }
@@ -134,6 +140,7 @@ export class StoreModel {
     if (sequence <= session.forgotten) return EXPIRED;
     const known = session.replies.get(sequence);
     if (known !== undefined) return known;
+    this.#indexes.set(`${id}/${sequence}`, this.#replies.length + 1);
     const before = this.#revision;
     const reply = this.#write(command);
     if (this.#revision !== before) this.#revisions.set(`${id}/${sequence}`, this.revision);

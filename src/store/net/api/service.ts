@@ -15,6 +15,8 @@ import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../repl
 export interface AppliedCommandReply {
   readonly reply: KvCommandReply;
   readonly at: LogEntryId;
+  /** True if an earlier attempt of the write was appended instead of this one. `at` may then be a later entry. */
+  readonly isRetry?: true;
 }
 
 export interface MemberAddress {

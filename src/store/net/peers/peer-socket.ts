@@ -57,10 +57,13 @@ export class PeerSocket {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
     });
-    socket.raft?.listen((message) => {
-      this.#noteFrame();
-      options.onMessage?.(message);
-    }, () => this.#notePart());
+    socket.raft?.listen(
+      (message) => {
+        this.#noteFrame();
+        options.onMessage?.(message);
+      },
+      () => this.#notePart(),
+    );
     if (options.onPart !== undefined) onPartialFrame(socket, () => this.#notePart());
     // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));

@@ -42,6 +42,13 @@ import { RaftRoleHandler } from './role-handler.ts';
 import { SendPacer } from './send-pacer.ts';
 import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
 
+export interface LeaderBacklog {
+  /** The size of the entries that no majority has received yet. */
+  readonly unreceivedUnits: number;
+  /** What is left of the limit on uncommitted data. */
+  readonly roomUnits: number;
+}
+
 export class RaftLeader extends RaftRoleHandler {
   readonly role = 'leader';
   readonly #state: RaftState;
@@ -58,6 +65,9 @@ export class RaftLeader extends RaftRoleHandler {
   #hasLeft = false;
   /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
   #uncommittedBytes: number;
+  /** The last entry that a majority has received, and the size of the entries after it. */
+  #receivedIndex: LogIndex;
+  #unreceivedBytes: number;
 
   constructor(state: RaftState) {
     super();
@@ -71,6 +81,8 @@ export class RaftLeader extends RaftRoleHandler {
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
     this.#quorumCheckAt = asMillis(state.now + state.electionMs);
     this.#uncommittedBytes = state.log.bytesAfter(state.commitIndex);
+    this.#receivedIndex = state.commitIndex;
+    this.#unreceivedBytes = this.#uncommittedBytes;
   }
 
   /** Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is committed (Raft §5.4.2, §8). */
@@ -96,6 +108,10 @@ export class RaftLeader extends RaftRoleHandler {
 
   override get transferTo(): NodeId | null {
     return this.#transfer.target;
+  }
+
+  get backlog(): LeaderBacklog {
+    return { unreceivedUnits: this.#unreceivedBytes, roomUnits: this.#state.limits.uncommittedBytes - this.#uncommittedBytes };
   }
 
   propose(time: WallClockTime, data: string): ProposalAppendResult {
@@ -248,6 +264,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#reads.startRound(this.#heartbeatDue);
     this.#sendAppends();
     this.#sendPieces();
+    this.#advanceReceived();
     this.#reads.onSent();
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
@@ -296,6 +313,7 @@ export class RaftLeader extends RaftRoleHandler {
     const index = logIndexAfter(log.lastIndex);
     this.#state.append({ index, term, time: time > log.lastTime ? time : log.lastTime, kind, data });
     this.#uncommittedBytes += data.length;
+    this.#unreceivedBytes += data.length;
     return { index, term };
   }
 
@@ -318,6 +336,19 @@ export class RaftLeader extends RaftRoleHandler {
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
     state.commitTo(reached);
+  }
+
+  /** Entries of earlier leaders count as not received until they are committed, so that retries of their writes wait for them. */
+  #advanceReceived(): void {
+    const { commitIndex, id, log, membership, term } = this.#state;
+    if (this.#receivedIndex === log.lastIndex || log.termAt(commitIndex) !== term) return;
+    const reported = highestQuorumValue(membership.current, (peer) =>
+      peer === id ? log.lastIndex : (this.#followers.get(peer)?.receivedIndex ?? 0),
+    );
+    const received = asLogIndex(Math.max(reported, commitIndex));
+    if (received <= this.#receivedIndex) return;
+    this.#unreceivedBytes -= log.bytesAfter(this.#receivedIndex, received);
+    this.#receivedIndex = received;
   }
 
   #hearsQuorum(): boolean {

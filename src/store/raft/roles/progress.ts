@@ -32,7 +32,8 @@ interface SnapshotTransfer {
   readRound: number;
 }
 
-const isOverdue = ({ acknowledged, sent, waitUntil }: SnapshotTransfer, now: Millis): boolean => sent > acknowledged && now >= waitUntil;
+const isOverdue = ({ acknowledged, sent, waitUntil }: SnapshotTransfer, now: Millis): boolean =>
+  sent > acknowledged && now >= waitUntil;
 
 interface Inflight {
   readonly last: LogIndex;
@@ -56,6 +57,8 @@ export class Progress {
   #inflightBytes = 0;
   #acknowledgedBytes = 0;
   heardAt: Millis;
+  /** The last entry that the peer has reported, on disk or not. It serves flow control, and commits nothing. */
+  receivedIndex = 0;
   /** The newest read round that this peer has confirmed. `#readRoundSent` is the newest one that was sent to it. */
   readRound = 0;
   #readRoundSent = 0;
@@ -151,6 +154,7 @@ export class Progress {
     if (hasIncreased) this.#matchIndex = matched;
     if (matched >= this.#matchIndex) this.#doubt = null;
     const lastHeld = Math.max(held, this.#matchIndex);
+    this.receivedIndex = lastHeld;
     if (this.#state !== 'replicate') {
       this.#state = 'replicate';
       this.#snapshotTransfer = null;

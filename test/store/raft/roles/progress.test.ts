@@ -20,6 +20,7 @@ it('resumes a snapshot at the offset that the peer wants, even if a late reply h
   answer(300, 30);
   expect(next(30)).toBe(300);
   answer(100, 40);
+  peer.readRound = 1;
   expect(next(50)).toBeNull();
   expect(next(30 + PATIENCE_MS)).toBe(100);
 });
