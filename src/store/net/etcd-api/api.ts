@@ -25,6 +25,7 @@ import { hasChangedKeys } from './writes.ts';
 export interface EtcdApiOptions extends EtcdClusterOptions, OpenCallOptions {
   readonly service: NodeKvService;
   readonly watches: Pick<WatchRegistry, 'follow'>;
+  readonly needsLogin: boolean;
   readonly pace: PaceRead;
   readonly term: () => number;
   /** Times a call and counts its error, for the node's metrics. */
@@ -178,6 +179,9 @@ export class EtcdApi {
         return this.#cluster.status();
       case 'Alarm':
         return this.#cluster.alarms(request);
+      case 'AuthStatus':
+        // The revision counts changes of users and roles, and etcd's begins at 1.
+        return { enabled: this.#options.needsLogin, authRevision: 1 } as Init<ResponseOf<'AuthStatus'>>;
       case 'Defragment':
         return {};
       case 'MoveLeader':

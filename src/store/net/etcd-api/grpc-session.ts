@@ -17,8 +17,11 @@ import { cancelledError } from './errors.ts';
 import type { GrpcCall } from './grpc-call.ts';
 import { BUDGET_BYTES, type RequestBudget, type Reservation } from './request-budget.ts';
 
-/** Calls that a connection may have open beside its long-lived ones. The client queues further ones. */
-const OPEN_CALLS = 1_024;
+/**
+ * Calls that a connection may have open beside its long-lived ones. The client queues further ones. Node also counts a cancelled
+ * call until the next turn, and after a stall it reads several rounds of timeouts at once, so this is far above what clients use.
+ */
+const OPEN_CALLS = 16_384;
 /** The client is allowed more streams each time that it has opened this many long-lived ones. */
 const STREAMS_STEP = 256;
 /** Calls that are read up to their size and have no reservation yet. Node buffers up to 64 KiB for each, beyond its window. */
@@ -28,7 +31,9 @@ const CONNECTION_WINDOW_BYTES = 4 * 1_024 * 1_024;
 const STREAM_WINDOW_BYTES = { least: 4 * 1_024, usual: 65_535, most: 1_024 * 1_024 };
 const UNLIMITED = 2 ** 32 - 1;
 const SESSION_OPTIONS = {
-  settings: { maxConcurrentStreams: OPEN_CALLS },
+  settings: { maxConcurrentStreams: OPEN_CALLS, initialWindowSize: STREAM_WINDOW_BYTES.usual },
+  // A call beyond the limit fails alone. Node would close the connection, with its watches, after 100 of them.
+  maxSessionRejectedStreams: UNLIMITED,
   // Go's KeepAliveOnce cancels a stream for each renewal. Admission control bounds the work that such calls cause.
   streamResetBurst: UNLIMITED,
   streamResetRate: UNLIMITED,
@@ -57,7 +62,7 @@ export class GrpcSession {
   #isWindowOpen = false;
   #isTuning = false;
   #isStopping = false;
-  #settings = { maxConcurrentStreams: OPEN_CALLS, initialWindowSize: STREAM_WINDOW_BYTES.usual };
+  #settings = SESSION_OPTIONS.settings;
 
   constructor(socket: Socket, connection: EtcdConnection, budget: RequestBudget, unread: { calls: number }) {
     this.#connection = connection;
@@ -68,6 +73,10 @@ export class GrpcSession {
       .on('error', () => {})
       .on('ping', noteClientWork)
       .on('goaway', noteClientWork);
+    // Until its login, a client gets the window of the standard, whatever Node's default is.
+    this.http2.once('connect', () => {
+      if (!this.#isWindowOpen && !this.http2.destroyed) this.http2.setLocalWindowSize(STREAM_WINDOW_BYTES.usual);
+    });
     this.http2.on('localSettings', () => this.#tuneSoon());
   }
 

@@ -32,7 +32,6 @@ export interface EtcdPortOptions extends EtcdApiOptions {
   /** Where clients reach this port. */
   readonly url: string;
   readonly tls: TlsCredentials | null;
-  readonly needsLogin: boolean;
   readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'>;
   readonly admission: CallAdmission;
   /** The pages of the node's first port. This port serves their `/metrics`. */

@@ -9,8 +9,8 @@ import type { Socket } from 'node:net';
 import type { EtcdApiStatus } from '../../replica/status.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 
-/** The preface, eight settings and a window update exceed the server's answer by 79 bytes. */
-const MAX_IDLE_SURPLUS_BYTES = 90;
+/** The preface, eight settings and a window update exceed the server's answer by 73 bytes. */
+const MAX_IDLE_SURPLUS_BYTES = 84;
 const LOG_EVERY_MS = 60_000;
 const REMEMBER_MS = 600_000;
 const WARNING =

@@ -1,5 +1,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
+import { createConnection } from 'node:net';
+import { Duplex } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
@@ -67,6 +69,39 @@ describe('one gRPC connection', () => {
     };
     await Promise.all(Array.from({ length: 40 }, cancelMany));
     expect(await statusOf(request(session, PUT.path), [frame(PUT.requestSerialize(KEY))])).toBe(0);
+  });
+
+  it('serves the calls that arrive together with the cancellation of many others', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    // The client's bytes wait here, as they do in the socket of a node that stalls.
+    const socket = createConnection(Number(nodes.endpoints[0]?.split(':')[1]), '127.0.0.1');
+    const write = (chunk: Buffer, _: string, done: () => void): void => {
+      socket.write(chunk);
+      done();
+    };
+    const link = new Duplex({ write, read: () => {} });
+    socket.on('data', (chunk) => link.push(chunk)).on('error', () => {});
+    const session = connect(`http://${nodes.endpoints[0]}`, { createConnection: () => link }).on('error', () => {});
+    onTestFinished(() => void [session.destroy(), socket.destroy()]);
+    const put = frame(PUT.requestSerialize(KEY));
+    expect(await statusOf(request(session, PUT.path), [put])).toBe(0);
+    const send = async (): Promise<ReturnType<typeof request>[]> => {
+      const streams = Array.from({ length: 700 }, () => request(session, PUT.path).on('error', () => {}));
+      await Promise.all(streams.map((stream) => once(stream.end(put), 'finish')));
+      return streams;
+    };
+    socket.cork();
+    const cancelled = await send();
+    for (const stream of cancelled) stream.resume().close(constants.NGHTTP2_CANCEL);
+    await Promise.all(cancelled.map((stream) => once(stream, 'close')));
+    const statuses = (await send()).map((stream) => statusOf(stream, []));
+    socket.uncork();
+    expect(new Set(await Promise.all(statuses))).toEqual(new Set([0]));
+  });
+
+  it.each([true, false])('answers AuthStatus with noLogin set to %s', async (noLogin) => {
+    await using nodes = await new EtcdNodes().start(1, { noLogin });
+    expect(await nodes.client().call('AuthStatus', {})).toMatchObject({ enabled: !noLogin, authRevision: 1 });
   });
 
   it('takes messages in pieces or compressed, and refuses malformed calls', async () => {
