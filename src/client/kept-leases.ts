@@ -38,15 +38,21 @@ type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease
 export class KeptLease implements GrantedLease {
   readonly id: number;
   readonly ttlMs: number;
+  declare readonly alias?: string;
   readonly #controller = new AbortController();
   readonly #onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>;
   /** Time at which the client must treat the lease as expired unless it is renewed, on the clock of `performance.now()`. */
   validUntil: number;
   renewAt: number;
 
-  constructor({ id, ttlMs }: GrantedLease, sentAt: number, onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>) {
+  constructor(
+    { id, ttlMs, alias }: GrantedLease,
+    sentAt: number,
+    onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>,
+  ) {
     this.id = id;
     this.ttlMs = ttlMs;
+    if (alias !== undefined) this.alias = alias;
     this.validUntil = sentAt + ttlMs;
     this.renewAt = sentAt + ttlMs * RENEWAL_SHARE;
     this.#onRevoke = onRevoke;

@@ -214,6 +214,7 @@ export class KvClient {
     return await mapWrite(this.call('lease.grant', { ttlMs }, options), (granted) => ({
       id: granted.lease,
       ttlMs: granted.ttlMs,
+      ...(granted.alias !== undefined && { alias: granted.alias }),
     }));
   }
 

@@ -138,6 +138,8 @@ export interface GrantedLease {
   readonly id: number;
   /** Time to live in milliseconds, counted from the last keep-alive. */
   readonly ttlMs: number;
+  /** Its id in etcd's API, if another lease has this number as its id there. */
+  readonly alias?: string;
 }
 
 export interface LeaseTimeToLive extends GrantedLease {

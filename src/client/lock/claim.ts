@@ -7,7 +7,7 @@
 import { sleep } from '../../base/clock.ts';
 import { isTransient, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
+import type { KeyValue, RangeResult } from '../../store/kv/commands.ts';
 import type { RouteOptions } from '../call.ts';
 import { CLIENT_CLOSED } from '../call-errors.ts';
 import { type KeptLease, LeaseLostError } from '../kept-leases.ts';
@@ -20,18 +20,23 @@ export type Claim = Pick<KeyValue, 'key' | 'createRevision' | 'lease'>;
 
 const RETRY_MS = 200;
 
-const claimKey = (name: string, lease: number): string => `${name}/${lease.toString(16)}`;
+const claimKey = (name: string, lease: number | bigint): string => `${name}/${lease.toString(16)}`;
+
+/** The name on which a key with a lease may be a claim. etcd's clients can choose negative ids. */
+export const claimedName = (key: string): string | undefined => /^(.*)\/-?[1-9a-f][\da-f]{0,15}$/s.exec(key)?.[1];
 
 /** Other keys have the same prefix: the user's data, and claims on names such as `jobs/5`. */
-export function isClaimOn(name: string, { key, lease }: Claim): boolean {
-  return lease !== undefined && key === claimKey(name, lease);
+function isClaimOn(name: string, { key, lease }: Claim, { leaseAliases }: RangeResult): boolean {
+  if (lease === undefined) return false;
+  const alias = leaseAliases?.[lease];
+  return key === claimKey(name, lease) || (alias !== undefined && key === claimKey(name, BigInt(alias)));
 }
 
 function isIntact(claim: Claim, stored: Claim | null): boolean {
   return stored?.createRevision === claim.createRevision && stored.lease === claim.lease;
 }
 
-/** Null if the user's data occupy the key of this lease. Safe to repeat. */
+/** Null if the user's data occupy the key of this lease, or if a client of etcd would take that key for its own. Safe to repeat. */
 export async function putClaim(
   kv: KvClient,
   name: string,
@@ -39,6 +44,7 @@ export async function putClaim(
   lease: KeptLease,
   signal: AbortSignal,
 ): Promise<Claim | null> {
+  if (lease.alias !== undefined) return null;
   const key = claimKey(name, lease.id);
   const read = { range: { prefix: key, limit: 1, keysOnly: true } };
   const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
@@ -60,9 +66,9 @@ export function listClaims(
   return retryReadWhenCompacted(async () => {
     const claims: KeyValue[] = [];
     let revision = 0;
-    // Only keys that continue with a hexadecimal digit can be claims.
-    for await (const page of readRangePages(kv, { start: `${name}/1`, end: `${name}/g`, keysOnly }, options)) {
-      claims.push(...page.kvs.filter((each) => isClaimOn(name, each)));
+    // Only keys that continue with a sign or a hexadecimal digit can be claims.
+    for await (const page of readRangePages(kv, { start: `${name}/-`, end: `${name}/g`, keysOnly }, options)) {
+      claims.push(...page.kvs.filter((each) => isClaimOn(name, each, page)));
       revision = page.revision;
     }
     return { claims: claims.sort((one, other) => one.createRevision - other.createRevision), revision };

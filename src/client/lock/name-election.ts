@@ -10,7 +10,7 @@ import type { CallOptions, WatchOptions } from '../kv-types.ts';
 import { ELECTION_SIGNATURES } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfOutage } from '../watch/outage.ts';
-import { isClaimOn, isRecoverable, listClaims } from './claim.ts';
+import { claimedName, isRecoverable, listClaims } from './claim.ts';
 import type { ClaimOptions, Locks, OwnedName } from './locks.ts';
 
 export interface ElectionWinner {
@@ -138,7 +138,7 @@ export class NameElection {
   async #untilChange({ key, revision }: LeaderRead, options: WatchOptions): Promise<boolean> {
     const keys = key === null ? { prefix: `${this.name}/` } : { key };
     for await (const { kv } of this.#kv.watch({ ...keys, fromRevision: revision + 1 }, options)) {
-      if (key !== null || (kv !== null && isClaimOn(this.name, kv))) return true;
+      if (key !== null || (kv?.lease !== undefined && claimedName(kv.key) === this.name)) return true;
     }
     return false;
   }

@@ -236,6 +236,8 @@ export interface RangeResult<Value = string> {
   readonly count: number;
   readonly more: boolean;
   readonly revision: Revision;
+  /** The ids that the leases of these keys have in etcd's API, in decimal, where they differ from their numbers. */
+  readonly leaseAliases?: Readonly<Record<string, string>> | undefined;
 }
 
 export type StoredRange = RangeResult<StoredValue>;

@@ -32,7 +32,12 @@ export const LEASE_METHOD_SPECS = {
           .max(LIMITS.maxLeaseTtlMs)
           .describe('Time to live: the lease expires this long after the last keep-alive.'),
       }),
-    result: () => z.object({ lease: leaseId, ttlMs: millisecondsSchema }),
+    result: () =>
+      z.object({
+        lease: leaseId,
+        ttlMs: millisecondsSchema,
+        alias: z.string().optional().describe("Its id in etcd's API, if another lease has this number as its id there."),
+      }),
     role: 'client',
     summary: 'Grants a lease. Keys that are put with it are deleted when it expires.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],

@@ -139,7 +139,16 @@ export const RPC_METHODS = {
         ...commonRpcParamSchemas,
       }),
     result: () =>
-      z.object({ kvs: z.array(keyValueSchema()), count: nonNegativeIntSchema, more: z.boolean(), revision: revisionSchema }),
+      z.object({
+        kvs: z.array(keyValueSchema()),
+        count: nonNegativeIntSchema,
+        more: z.boolean(),
+        revision: revisionSchema,
+        leaseAliases: z
+          .record(z.string(), z.string().regex(/^-?\d+$/))
+          .optional()
+          .describe("The ids that the leases of these keys have in etcd's API, where they differ."),
+      }),
     role: 'client',
     summary: 'Reads keys in order; `more` says that the result was cut, and `count` covers the whole range.',
     errors: [...READ_ERRORS, 'COMPACTED'],

@@ -4,7 +4,7 @@
  */
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
-import { listClaims } from '../../../client/lock/claim.ts';
+import { claimedName, listClaims } from '../../../client/lock/claim.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
 /** Maximum number of leases in a cluster for which their keys are also read, since each lease needs a call. */
@@ -67,11 +67,12 @@ export async function readHeldLocksAndElections(
   { leases }: LeaseList,
   options: CallOptions = {},
 ): Promise<readonly LockOrElectionClaims[]> {
-  const names = new Set<string>();
-  for (const { id, keys = [] } of leases) {
-    const ending = `/${typeof id === 'number' ? id.toString(16) : id}`;
-    for (const key of keys) if (key.endsWith(ending)) names.add(key.slice(0, -ending.length));
-  }
+  const keys = leases.flatMap(({ id, keys = [] }) => keys.map((key) => ({ key, hasOwnId: key.endsWith(`/${id.toString(16)}`) })));
+  const namesOf = (hasOwnId: boolean): string[] => [
+    ...new Set(keys.flatMap((each) => (each.hasOwnId === hasOwnId ? (claimedName(each.key) ?? []) : []))),
+  ];
+  // Another id may be one that a client of etcd has chosen. Most such keys are plain data, and each name costs a call.
+  const names = new Set([...namesOf(true), ...namesOf(false).slice(0, LEASES_WITH_KEYS)]);
   const found = await Promise.all(
     [...names].sort().map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
   );

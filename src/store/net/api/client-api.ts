@@ -20,7 +20,7 @@ import { encodeCasCurrentValue, encodeResponseKeyValue } from './byte-values.ts'
 import type { Forwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { LeaderNotices } from './leader-notices.ts';
-import { createLeaseRpcHandlers } from './lease-api.ts';
+import { createLeaseRpcHandlers, listLeaseAliases } from './lease-api.ts';
 import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
@@ -141,7 +141,7 @@ function readMethods(
         const query = rangeQueryOf(params);
         const { kvs, count, more, revision } =
           params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
-        return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision };
+        return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision, ...listLeaseAliases(kvs, store.leaseIds) };
       }),
     'kv.history': (params, connection) =>
       read('kv.history', params, connection, (store) => {

@@ -1,8 +1,10 @@
 /** RPC handlers for leases. Only the leader knows the remaining time of a lease, so only it answers calls about that. */
+
 import { asMillis } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { sortKeys } from '../../kv/key-order.ts';
+import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
 import { maxJsonStringBytes } from '../../kv/range.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
@@ -30,7 +32,8 @@ export function createLeaseRpcHandlers(
         { type: 'grant-lease', ttlMs: params.ttlMs, request: extractSessionRequestId(params) },
         (reply) => {
           const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
-          return { lease, ttlMs: asMillis(ttlMs) };
+          const alias = service.store().leaseIds.all.get(lease)?.alias;
+          return { lease, ttlMs: asMillis(ttlMs), ...(alias !== undefined && { alias }) };
         },
       );
       link?.noteLease(String(granted.lease));
@@ -86,4 +89,15 @@ function keysOf({ keys }: GrantedLeaseStatus): string[] {
     return bytes > LIMITS.rangeBytes;
   });
   return tooMany < 0 ? sorted : sorted.slice(0, tooMany);
+}
+
+/** etcd's clients name the key of a lock after their own id of its lease. Our client needs that id to recognize such a key. */
+export function listLeaseAliases(
+  kvs: readonly { readonly lease?: number | undefined }[],
+  leases: ReadonlyLeaseTable,
+): Pick<RpcMethodResult<'kv.range'>, 'leaseAliases'> {
+  const aliases: [number, string][] = [];
+  for (const { lease } of kvs)
+    if (lease !== undefined && leases.publicIdOf(lease) !== String(lease)) aliases.push([lease, leases.publicIdOf(lease)]);
+  return aliases.length === 0 ? {} : { leaseAliases: Object.fromEntries(aliases) };
 }

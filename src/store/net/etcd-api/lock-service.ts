@@ -4,6 +4,8 @@
  * Both use the queue of Go's `concurrency` package and of the store's own locks. Each contender has the key `NAME/LEASE`, with the
  * lease id in hexadecimal, and the key that was created first owns the name. A waiter watches only the key just before its own.
  * The whole state is in those keys, so a client whose node has died calls again with the same lease and keeps its place.
+ * Each call writes the key, and a call that gives up deletes it only if no later one has. Its node may have been paused for a
+ * long time, during which the client has repeated the call elsewhere and won.
  */
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
@@ -30,6 +32,12 @@ export interface LockServiceOptions {
 
 type Contender = etcd.LeaderKey;
 type Header = Init<etcd.ResponseHeader> | undefined;
+interface Place {
+  readonly contender: Contender;
+  /** That of the transaction in which this call has written the key. */
+  readonly header: Header;
+  readonly isNew: boolean;
+}
 interface Receiver {
   readonly bufferedBytes: number;
 }
@@ -54,10 +62,10 @@ export class LockService {
   }
 
   async lock({ name, lease }: etcd.LockRequest, call: Call, ended: AbortSignal): Promise<Init<etcd.LockResponse>> {
-    const { contender, oldValue } = await this.#join(name, lease, NO_BYTES, call);
-    const header = await this.#waitForTurn(contender, oldValue === null, call, ended);
+    const place = await this.#join(name, lease, null, call);
+    const header = await this.#waitForTurn(place, call, ended);
     if (header === null) throw failure('mutex: session is expired');
-    return { header, key: contender.key };
+    return { header, key: place.contender.key };
   }
 
   async unlock({ key }: etcd.UnlockRequest, call: Call): Promise<Init<etcd.UnlockResponse>> {
@@ -69,10 +77,9 @@ export class LockService {
     call: Call,
     ended: AbortSignal,
   ): Promise<Init<etcd.CampaignResponse>> {
-    const { contender: leader, header, oldValue } = await this.#join(name, lease, value, call);
-    if (oldValue !== null && !value.equals(oldValue)) await this.proclaim({ leader, value }, call);
-    if ((await this.#waitForTurn(leader, oldValue === null, call, ended)) === null) throw failure('election: not leader');
-    return { header, leader };
+    const place = await this.#join(name, lease, value, call);
+    if ((await this.#waitForTurn(place, call, ended)) === null) throw failure('election: not leader');
+    return { header: place.header, leader: place.contender };
   }
 
   async proclaim({ leader, value }: etcd.ProclaimRequest, call: Call): Promise<Init<etcd.ProclaimResponse>> {
@@ -129,16 +136,17 @@ export class LockService {
     return { header: response.header, kv: firstRowOf(response) };
   }
 
-  /** Creates the contender's key, unless an earlier call with this lease has. `oldValue` is null for a new key. */
-  async #join(name: Buffer, wantedLease: etcd.Int64, value: Buffer, call: Call) {
+  /** Creates the contender's key, or takes over that of an earlier call with this lease. A lock has no value. */
+  async #join(name: Buffer, wantedLease: etcd.Int64, value: Buffer | null, call: Call): Promise<Place> {
     const lease = await this.#leaseOf(wantedLease, call);
     const key = Buffer.concat([name, Buffer.from(`/${lease.toString(16)}`)]);
-    const create = { request_put: { ...PUT, key, value, lease } };
+    const create = { request_put: { ...PUT, key, value: value ?? NO_BYTES, lease } };
+    const takeOver = { request_put: { ...PUT, key, value: value ?? NO_BYTES, ignore_value: value === null, lease } };
     const read = { request_range: { ...RANGE, key } };
-    const response = await this.#run('Txn', { compare: [createdAt(key, 0)], success: [create], failure: [read] }, call);
+    const response = await this.#run('Txn', { compare: [createdAt(key, 0)], success: [create], failure: [read, takeOver] }, call);
     const old = firstRowOf(response);
     const contender: Contender = { name, key, lease, rev: old?.create_revision ?? response.header?.revision ?? 0 };
-    return { contender, header: response.header, oldValue: old?.value ?? null };
+    return { contender, header: response.header, isNew: old === undefined };
   }
 
   async #leaseOf(lease: etcd.Int64, call: Call): Promise<etcd.Int64> {
@@ -146,9 +154,8 @@ export class LockService {
   }
 
   /** Resolves when no older key is left, or with null if the contender's own key is gone. */
-  async #waitForTurn(contender: Contender, isNew: boolean, call: Call, ended: AbortSignal): Promise<Header | null> {
-    // An earlier call with this lease may own the name. A repeated call that is cancelled must not take it away.
-    let mayOwn = !isNew;
+  async #waitForTurn(place: Place, call: Call, ended: AbortSignal): Promise<Header | null> {
+    const { contender } = place;
     // These steps do not fail for the caller's deadline. `ended` reports it.
     const steps = { ...call, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
     // The range includes the contender's key, since a bound of 0 would mean no bound.
@@ -166,20 +173,25 @@ export class LockService {
         const rows = (responses?.[0]?.response_range?.kvs ?? []) as readonly etcd.KeyValue[];
         const before = rows.find(({ create_revision }) => create_revision < contender.rev);
         if (before === undefined) return header;
-        mayOwn = false;
         const isDeleted = ({ type }: KeyChange): boolean => type === 'delete';
         await this.#follow(boundsOf(before.key, NO_BYTES), Number(header?.revision) + 1, ended, NO_RECEIVER, isDeleted);
       }
     } catch (error) {
       // If this node stops serving, the key stays, and the client continues to wait at another node.
-      if (!mayOwn && toEtcdError(error)?.code !== CODES.unavailable) await this.#leave(contender, steps);
+      if (toEtcdError(error)?.code !== CODES.unavailable) await this.#leave(place, steps);
       throw error;
     }
   }
 
   /** If no leader can be reached, the key stays until its lease expires. */
-  async #leave(leader: Contender, call: Call): Promise<void> {
-    await this.resign({ leader }, call).catch(() => {});
+  async #leave({ contender: { key, name, rev }, header, isNew }: Place, call: Call): Promise<void> {
+    const remove = { request_delete_range: { ...DELETE, key } };
+    const isLastCall = { key, range_end: NO_BYTES, target: 'MOD', result: 'EQUAL', mod_revision: header?.revision ?? 0 } as const;
+    // An earlier call with this lease may own the name. A repeated call that is cancelled must not take it away.
+    const queue = queueOf(name);
+    const isOwner = { ...createdAt(queue.key, Number(rev) - 1), range_end: queue.range_end, result: 'GREATER' } as const;
+    const leave = isNew ? remove : { request_txn: { compare: [isOwner], success: [], failure: [remove] } };
+    await this.#run('Txn', { compare: [isLastCall], success: [leave], failure: [] }, call).catch(() => {});
   }
 
   #ifPresent({ key, rev }: Contender, operation: etcd.RequestOp, call: Call): Promise<Init<etcd.TxnResponse>> {

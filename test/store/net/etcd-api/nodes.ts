@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
@@ -38,7 +38,7 @@ export class EtcdNodes {
     }
     await Promise.all(members.map((_, at) => this.startNode(at, true)));
     for (const at of members.keys())
-      await expect.poll(() => this.own(at, 'node.status', {}), { timeout: 20_000 }).not.toMatchObject({ leader: null });
+      await vi.waitFor(async () => expect(await this.own(at, 'node.status', {})).not.toMatchObject({ leader: null }), 20_000);
     return this;
   }
 
