@@ -51,6 +51,7 @@ export async function runOneShot(
       cursor: null,
       commands: COMMAND_REGISTRY,
       clusterFlags: clusterFlagsOf(globals),
+      isInteractive: io.out.isTTY === true && !globals.json,
       signal: interrupt.signal,
       emit: (part) => printPartialResult(io, globals, part),
       runExternalProgram: (command, options) => {

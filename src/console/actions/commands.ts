@@ -61,6 +61,7 @@ export function ask(state: State, { id, line, action, consequence, where }: Ques
   return show(state, 'confirm', {
     question: nodes === '' ? line : `${line} (${nodes})`,
     detail: consequence.text,
+    remarks: consequence.details ?? [],
     expected: consequence.level === 2 ? state.status.name : null,
     yes:
       action === null

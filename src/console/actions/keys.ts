@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { ClusterAction } from '../../ops/cluster/driver.ts';
-import { bindingsIn, type KeyBinding } from '../input/keymap.ts';
+import { bindingsIn, type KeyBinding, keyFor } from '../input/keymap.ts';
 import { selectedNodes } from '../state/filter.ts';
 import { memoize } from '../state/memoize.ts';
 import { emit } from '../state/messages.ts';
@@ -182,7 +182,10 @@ export const RESTART: Binding = {
 function heal(state: State, line: string, action: ClusterAction): State {
   // A command that still runs may be about to inject a fault.
   const isIdle = state.status.faults.length === 0 && state.transcript.every(({ result }) => result !== null);
-  return refuseChange(state) ?? (isIdle ? notify(state, NO_FAULT) : act(state, line, action));
+  const hint = ` To undo a change to keys: ${keyFor(state.keymap, 'undo-key-change')} in Keys, or :revert`;
+  return (
+    refuseChange(state) ?? (isIdle ? notify(state, NO_FAULT + (action.type === 'undo' ? hint : '')) : act(state, line, action))
+  );
 }
 
 export const HEAL_KEYS: readonly Binding[] = [

@@ -20,6 +20,7 @@ import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import { withTargets } from '../actions/commands.ts';
 import { keyFor } from '../input/keymap.ts';
+import { keyJournal } from '../state/key-journal.ts';
 import { clientAt, markAsPast } from '../state/key-moment.ts';
 import type { EditorOutcome, Effect, Message, Task } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
@@ -76,6 +77,8 @@ export class EffectRunner {
   };
   readonly #output = createOutputFormatSetting({ json: false });
   #running = new AbortController();
+  /** The command whose question is open. It holds the plan that the user sees. */
+  #asked: { readonly id: number; readonly run: () => Promise<void> } | null = null;
   readonly #injecting = new Set<Promise<unknown>>();
   readonly #tasks = new Map<string, AbortController>();
 
@@ -208,14 +211,18 @@ export class EffectRunner {
       signal: this.#running.signal,
       console: this.#controls,
       output: this.#output,
+      isInteractive: true,
       ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),
-      ...(present.debugger === undefined ? {} : { wall: state.wall }),
+      ...(present.debugger === undefined ? { journal: keyJournal.get(state).entries } : { wall: state.wall }),
       ...(reason === null ? {} : { readOnlyReason: reason }),
     };
   }
 
   async #runLine(effect: Effect & { type: 'run-line' }): Promise<void> {
     const { id, line, where } = effect;
+    const asked = this.#asked;
+    this.#asked = null;
+    if (effect.isConfirmed && asked?.id === id) return asked.run();
     const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
     const { moment } = this.#deps.state();
     const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
@@ -224,16 +231,18 @@ export class EffectRunner {
       this.#deps.dispatch({ type: 'finished', id, line, result, where, change, action });
     if (!prepared.ok) return defer(() => finish(prepared.problem));
     const { action, question, spec } = prepared.command;
+    const run = async (): Promise<void> => {
+      const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
+      if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
+      const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
+      batcher.flush();
+      const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
+      finish(markAsPast(result, spec, moment), changes ? redactCommand(nameChange(line, action), hidesValues) : null, action);
+    };
     const consequence = effect.isConfirmed ? null : await question('prompt');
-    if (consequence !== null) {
-      return defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
-    }
-    const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
-    if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
-    const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
-    batcher.flush();
-    const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
-    finish(markAsPast(result, spec, moment), changes ? redactCommand(nameChange(line, action), hidesValues) : null, action);
+    if (consequence === null) return run();
+    if (spec?.review !== undefined) this.#asked = { id, run };
+    defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
   }
 
   /** Healing waits for the faults that were asked for before it. */
@@ -284,6 +293,8 @@ function defer(run: () => void): void {
 function redactCommand(line: string, hidesValues: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =
-    /^\s/.test(line) || /\s--secret\b/.test(line) || (hidesValues && words.length > 2 && !/^(del|lease)$/.test(words[0] ?? ''));
+    /^\s/.test(line) ||
+    /\s--secret\b/.test(line) ||
+    (hidesValues && words.length > 2 && !/^(del|lease|revert|copy|cp|rename|mv)$/.test(words[0] ?? ''));
   return isSecret ? `${words.slice(0, words[0] === 'txn' ? 1 : 2).join(' ')} ...` : line.slice(0, MAX_SHOWN);
 }

@@ -77,6 +77,7 @@ export interface Requests {
   readonly confirm: {
     readonly question: string;
     readonly detail: string;
+    readonly remarks?: readonly string[];
     readonly expected: string | null;
     readonly yes: Effect;
   };

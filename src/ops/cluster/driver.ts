@@ -406,6 +406,8 @@ export interface Dialect {
   readonly hasHexLeaseIds?: boolean;
   /** A key is any sequence of bytes, and this store's limits on sizes do not apply. */
   readonly hasByteKeys?: boolean;
+  /** The history has no limit: it keeps every revision until it is compacted. */
+  readonly keepsWholeHistory?: boolean;
   /** A member may have any name, such as that of its host. */
   readonly hasFreeMemberNames?: boolean;
   /** The values of typed commands stay out of events and recordings. */

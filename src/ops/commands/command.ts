@@ -6,11 +6,12 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { KeyRange } from '../../client/transaction.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
+import type { WrittenKeys } from './keys/change/batch.ts';
+import type { Journal, JournalUpdate } from './keys/change/journal.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
 export type CommandSurface = 'argv' | 'shell' | 'console';
@@ -65,6 +66,10 @@ export interface CommandContext {
   readonly clusterFlags?: readonly string[];
   /** All commands, used to format remedies. */
   readonly commands?: readonly CommandSpec[];
+  /** A person reads the results, so they may have advice, and another form than scripts rely on. */
+  readonly isInteractive?: boolean;
+  /** The changes that a bare `revert` takes back. The shell or console updates it from each result. */
+  readonly journal?: Journal;
   readonly lastFailure?: LastFailure | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
@@ -129,7 +134,7 @@ export interface ConsoleControls {
 }
 
 /** `lines` is for display and not escaped: print it through `escapeForTerminal`. `json` is the same for programs. */
-export interface CommandResult {
+export interface CommandResult extends JournalUpdate {
   readonly lines: readonly string[];
   readonly json: unknown;
   readonly exit: 0 | 1 | 2 | 3 | 4 | 5;
@@ -144,16 +149,17 @@ export interface CommandResult {
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
-  /** What the command wrote, for the console's undo. Absent if it cannot be undone. */
-  readonly written?: readonly WrittenKeys[];
 }
 
-/** The keys that one revision changed. */
-export interface WrittenKeys {
-  readonly revision: number;
-  readonly keys: readonly { readonly key: string; readonly exists: boolean; readonly movedTo?: string }[];
-  /** Ranges in which the revision deleted every key. */
-  readonly deletedRanges?: readonly KeyRange[];
+/** A change to keys that was planned, so that the user can see it first. */
+export interface CommandReview {
+  /** Says what the call would do. Null if there is nothing to confirm. */
+  readonly text: string | null;
+  readonly details: readonly string[];
+  /** Whether a prompt asks about it on any cluster. */
+  readonly isRisky: boolean;
+  /** Applies exactly this plan, in place of the command's `run`. */
+  readonly run?: () => Promise<CommandResult>;
 }
 
 export const writtenKey = (key: string, revision: number, exists: boolean): readonly WrittenKeys[] => [
@@ -189,6 +195,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
   /** Says what the call would affect, for the question before it. Null if nothing. */
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
+  /** Plans the call wherever the user can be asked. Null leaves the question to `effect` and `preview`. */
+  readonly review?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandReview | null>;
   /** The call as a cluster action, whose consequence can be predicted. Null: `run` handles this call. */
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
   /** The result of a call that needs no cluster; null for other calls. */

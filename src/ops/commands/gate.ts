@@ -23,8 +23,17 @@ import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, type Effect, effectOf } from './command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  type CommandReview,
+  type CommandSpec,
+  type Effect,
+  effectOf,
+} from './command.ts';
 import { commandResultFromError } from './failure.ts';
+import { isCompacted } from './keys/change/selection.ts';
 import { diagnoseFailure } from './remedy.ts';
 
 /** A command that is ready to run. Its targets are chosen: a `random` node is the same in the question and in the run. */
@@ -57,29 +66,35 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }
   const consequence = action === null ? null : predictActionConsequence(driver.status(), action);
-  let refusal: UsageError | null = null;
+  let reviewed: CommandReview['run'];
 
-  const preview = async (): Promise<string | undefined> => {
-    try {
-      return (await spec.preview?.(context, args)) ?? undefined;
-    } catch (error) {
-      if (error instanceof UsageError) refusal = error;
-      return `what it affects cannot be read (${errorMessageOf(error)})`;
-    }
-  };
   const question: PreparedCommand['question'] = async (where) => {
     if (consequence !== null && consequence.level > 0) return consequence;
+    const confirmsAll = driver.confirmsChanges && spec.group !== 'faults';
+    if (effect === 'reads' || (where === 'argv' && !confirmsAll)) return null;
     const isFinal = effect === 'irreversible' && where === 'prompt';
-    const confirmsAll = effect !== 'reads' && driver.confirmsChanges && spec.group !== 'faults';
-    if (!isFinal && !confirmsAll) return null;
-    const text = consequence?.text ?? (await preview());
-    if (refusal !== null) return null;
-    if (isFinal) return { level: 1, text: `${text ?? 'changes the cluster'}; this cannot be undone` };
-    return text === undefined ? null : { level: 1, text };
+    const ask = (text: string): ActionConsequence => ({ level: 1, text: isFinal ? `${text}; this cannot be undone` : text });
+    try {
+      const review = await spec.review?.(context, args);
+      reviewed = review?.run;
+      if (review)
+        return review.text !== null && (review.isRisky || confirmsAll) ? { ...ask(review.text), details: review.details } : null;
+      if (!isFinal && !confirmsAll) return null;
+      const text = consequence?.text ?? (await spec.preview?.(context, args)) ?? (isFinal ? 'changes the cluster' : null);
+      return text === null ? null : ask(text);
+    } catch (error) {
+      const isRefusal = error instanceof UsageError || isCompacted(error) || context.signal.aborted;
+      if (!isRefusal) return ask(`what it affects cannot be read (${errorMessageOf(error)})`);
+      reviewed = async () => commandResultFromError(error, false);
+      return null;
+    }
   };
   const run = async (): Promise<CommandResult> => {
     try {
-      if (refusal !== null) throw refusal;
+      // A repeated command plans again.
+      const planned = reviewed;
+      reviewed = undefined;
+      if (planned !== undefined) return await planned();
       const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
       if (action !== null) return await runAction(driver, action, context.clusterFlags, { signal: context.signal, onProgress });
       assert(spec.run !== undefined, 'a command has an action or runs');

@@ -58,6 +58,7 @@ export class EtcdDriver implements ClusterDriver {
   readonly dialect: Dialect = {
     hasHexLeaseIds: true,
     hasByteKeys: true,
+    keepsWholeHistory: true,
     hasFreeMemberNames: true,
     hidesValues: true,
     cannotRefill: true,

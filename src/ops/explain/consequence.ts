@@ -32,6 +32,8 @@ import { predictMemberChange } from './member-consequence.ts';
  * - Level 2: data or the cluster itself would be lost, so the user must type its name.
  */
 export interface ActionConsequence {
+  /** Lines to show before the question. */
+  readonly details?: readonly string[];
   readonly level: 0 | 1 | 2;
   readonly text: string;
   /** The part of `text` that describes the harm, if the rest has figures that change with every write. */

@@ -112,6 +112,8 @@ function unavailableError(
     return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
+  if (spec?.name === 'undo')
+    return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: 'to take back a change to keys, use revert' });
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit);
   if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs));

@@ -1,8 +1,10 @@
 /** `sh`: runs commands from one line (-c), from a pipe, or from an interactive shell on a terminal. */
+
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { toLastFailure } from '../commands/failure.ts';
+import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -52,6 +54,7 @@ async function runScript(
   const interrupt = installInterruptHandler();
   const output = createOutputFormatSetting(globals);
   let lastFailure: LastFailure | null = null;
+  let journal: Journal = [];
   let exit = 0;
   try {
     for await (const line of given.length === 0 ? readLines(io.input, interrupt.signal) : given) {
@@ -65,8 +68,10 @@ async function runScript(
         signal: interrupt.signal,
         output,
         lastFailure,
+        journal,
         emit: (part) => printPartialResult(io, globals, part),
       });
+      journal = updateJournal(journal, labelOfLine(line), result);
       lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
       if (result.lines.length === 0 && result.json === null) continue;
       // Adds a newline to a value that the shell prints as text, so that the next output begins on its own line. Binary values

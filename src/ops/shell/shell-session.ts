@@ -6,6 +6,7 @@ import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
+import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
@@ -55,6 +56,7 @@ export class ShellSession {
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
   #lastFailure: LastFailure | null = null;
+  #journal: Journal = [];
   readonly #output: OutputFormatSetting;
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
   #shownPrompt = '';
@@ -235,6 +237,8 @@ export class ShellSession {
         ...this.#limits,
         output: this.#output,
         lastFailure: this.#lastFailure,
+        isInteractive: true,
+        journal: this.#journal,
       };
       const prepared = parseShellLineToCommand(text, context);
       if (!prepared.ok) {
@@ -250,6 +254,7 @@ export class ShellSession {
       if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
+      this.#journal = updateJournal(this.#journal, labelOfLine(text), result);
       this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(result);
       return !stopsCommandList(result.exit) && !controller.signal.aborted;
@@ -258,7 +263,8 @@ export class ShellSession {
     }
   }
 
-  #confirm({ text, level }: ActionConsequence): Promise<boolean> {
+  #confirm({ text, level, details = [] }: ActionConsequence): Promise<boolean> {
+    for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
     if (level === 2) return this.#confirmByName(text);
     this.#write(`${escapeForTerminal(text)}. Continue? y/N `);
     return new Promise((resolve) => {

@@ -24,7 +24,8 @@ export function promptForLine(io: CliIo, question: string): Promise<string | nul
 }
 
 /** At level 2 the user must type `name`. */
-export async function confirm(io: CliIo, { level, text }: ActionConsequence, name: string): Promise<boolean> {
+export async function confirm(io: CliIo, { level, text, details = [] }: ActionConsequence, name: string): Promise<boolean> {
+  for (const line of details) io.err.write(`${escapeForTerminal(line)}\n`);
   if (level === 2) return (await promptForLine(io, `${text}. Type ${name} to confirm: `))?.trim() === name;
   return /^y(es)?$/i.test((await promptForLine(io, `${text}. Continue? y/N `))?.trim() ?? '');
 }

@@ -1,7 +1,13 @@
 /** A question before a harmful action. It is on the status line, and in a panel too if it does not fit there. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { measureTextWidth, sanitizeUntrustedText, textPrefixOfWidth, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import {
+  measureTextWidth,
+  sanitizeUntrustedText,
+  textPrefixOfWidth,
+  wrapTextByWord,
+  wrapWithHangingIndent,
+} from '../../../base/text/cell-width.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
 import { ask, cancelEntry, changeEntry, showPending } from '../../actions/commands.ts';
 import { bindingOfKey, perform } from '../../actions/keys.ts';
@@ -87,11 +93,15 @@ function questionLine(overlay: Confirmation, width: number, glyphs: Glyphs): Sta
 }
 
 function questionRows(overlay: Confirmation, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  if (fitsOnLine(overlay, width)) return [];
+  const remarks = (overlay.remarks ?? []).flatMap((line) =>
+    wrapWithHangingIndent(escapeForTerminal(line), width - 2, glyphs.ellipsis),
+  );
+  const isOnLine = fitsOnLine(overlay, width);
+  if (isOnLine && remarks.length === 0) return [];
   const text = `${escapeForTerminal(overlay.question)}: ${escapeForTerminal(overlay.detail)}.`;
   return [
     panelTitle('CONFIRM', width, glyphs),
-    ...wrapTextByWord(text, width - 2, glyphs.ellipsis)
+    ...[...(isOnLine ? [] : wrapTextByWord(text, width - 2, glyphs.ellipsis)), ...remarks]
       .slice(0, height - 1)
       .map((line) => textRow(` ${line}`, 'warn')),
   ];

@@ -128,7 +128,7 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   };
   if (outcome.type === 'saved') {
     const written = [{ revision: outcome.revision, keys: [{ key: edit.key, exists: true }] }];
-    return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, written);
+    return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, { written });
   }
   // A second attempt after an unknown outcome finds its own value.
   if (outcome.type === 'conflict' && outcome.current?.value === edit.line.text) return succeed(outcome.current.modRevision);

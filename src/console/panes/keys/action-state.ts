@@ -1,56 +1,62 @@
 /** The stages of an action on several keys: ask for a name, read a plan, show it, and apply it one transaction at a time. */
 
-import type { WrittenKeys } from '../../../ops/commands/command.ts';
-import type { ChangePlan } from '../../../ops/commands/keys/change-plan.ts';
-import type { UndoPlan } from '../../../ops/commands/keys/undo-plan.ts';
+import type { Run } from '../../../ops/commands/keys/change/executor.ts';
+import type { Batch } from '../../../ops/commands/keys/change/plan.ts';
+import type { LastChange } from '../../../ops/commands/keys/change/revert-plan.ts';
+import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
+import { hasEndedLeases } from '../../../ops/commands/keys/change/wording.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
-import type { JournalEntry } from '../../state/key-journal.ts';
-import type { ListSelection } from './tree.ts';
-
-export const PAST_VERBS = {
-  delete: 'Deleted',
-  copy: 'Copied',
-  rename: 'Renamed',
-  export: 'Exported',
-  undo: 'Restored',
-} as const;
 
 export interface KeyAction {
   readonly type: 'key-action';
   /** Tells the answers for this action from those for one that was cancelled. */
   readonly id: number;
-  readonly verb: keyof typeof PAST_VERBS;
-  readonly stage: 'naming' | 'reading' | 'review' | 'running' | 'stopping' | 'failed';
+  readonly verb: 'delete' | 'copy' | 'rename' | 'export' | 'undo';
+  /** `report`: the action has ended, with more to say than fits on the status line. */
+  readonly stage: 'naming' | 'reading' | 'review' | 'running' | 'stopping' | 'report';
   /** When the stage began, in monotonic milliseconds. */
   readonly since: number;
-  readonly selections: readonly ListSelection[];
+  readonly selections: readonly KeySelection[];
   /** The new name, the folder or the file. */
   readonly line: LineEditorState;
-  readonly undo: ({ readonly entry: JournalEntry } & Omit<UndoPlan, 'plan'>) | null;
-  /** Warns that a folder of a search has matches which are not among the selections. */
-  readonly isPartial: boolean;
-  readonly plan: ChangePlan;
-  readonly batches: readonly ChangePlan[];
-  /** One for each batch that was applied. */
-  readonly written: readonly WrittenKeys[];
-  readonly problem: string;
+  readonly dropsLeases: boolean;
+  /** The revision of the first plan, once a part of it was applied. */
+  readonly resumes: number | null;
+  readonly run: Run;
+  readonly undo: LastChange | null;
+  /** Why the plan could not be undone. */
+  readonly revertProblem: string | null;
+  /** The preview from which this export began, and to which it returns. */
+  readonly previewed: KeyAction | null;
+  /** What has just happened. */
+  readonly notes: readonly string[];
   /** The first row of the plan that is shown. */
   readonly top: number;
 }
 
-/** The folder or key that the user chose, if all selections come from one. */
-export function soleSourceOf(selections: readonly ListSelection[]): string | null {
-  const [only = null, second] = new Set(selections.map(({ name, folder }) => folder ?? name));
-  return second === undefined ? only : null;
+/** The folder or key that the user chose, if it is only one. */
+export const soleSourceOf = ([only, second]: readonly KeySelection[]): string | null =>
+  (second === undefined && only?.name) || null;
+
+/** One key or folder gets the typed name. Several move into the typed folder, as with `mv`, and so does a key if it names one. */
+export function newNameOf({ line: { text }, selections }: KeyAction, { name, isPrefix }: KeySelection): string {
+  const isFolder = /[/:]$/.test(text);
+  const asFolder = (separator: string): string => (isFolder || text === '' ? text : text + separator);
+  if (soleSourceOf(selections) !== null) {
+    if (isPrefix) return asFolder(/[/:]$/.exec(name)?.[0] ?? '');
+    if (!isFolder) return text;
+  }
+  return asFolder('/') + name.replace(text.endsWith(':') ? /^.*[/:](?=.)/s : /^.*\/(?=.)/s, '');
 }
 
-export const countDone = ({ batches, written }: KeyAction): number =>
-  batches.slice(0, written.length).reduce((sum, { length }) => sum + length, 0);
+export const countOverwrites = ({ run }: KeyAction): number => run.plan.changes.filter(({ overwrites }) => overwrites).length;
 
-export const countOverwrites = ({ plan }: KeyAction): number => plan.filter(({ overwrites }) => overwrites).length;
+export const unseenChangesOf = ({ run }: KeyAction): Batch =>
+  run.plan.changes.filter(({ unseenRevision }) => unseenRevision !== undefined);
 
-export const unseenChangesOf = ({ plan }: KeyAction): ChangePlan =>
-  plan.filter(({ unseenRevision }) => unseenRevision !== undefined);
+/** Enter is pressed from habit, so it does not accept a plan that is final, or touches what the user has not seen. */
+export const needsOverride = (action: KeyAction): boolean =>
+  action.revertProblem !== null || countOverwrites(action) > 0 || unseenChangesOf(action).length > 0;
 
-/** Enter is pressed from habit, so it does not accept a plan that touches what the user has not seen. */
-export const needsOverride = (action: KeyAction): boolean => countOverwrites(action) > 0 || unseenChangesOf(action).length > 0;
+export const canDropLeases = ({ verb, dropsLeases, run: { plan } }: KeyAction): boolean =>
+  dropsLeases || hasEndedLeases(plan) || (verb === 'copy' && plan.changes.some(({ leases }) => leases.length > 0));

@@ -3,8 +3,18 @@
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import type { PlannedChange } from '../../../ops/commands/keys/change-plan.ts';
-import { describeKeys } from '../../../ops/commands/keys/key-preview.ts';
+import { countDone, revertsOf } from '../../../ops/commands/keys/change/executor.ts';
+import { countKeys, type KeptKey, type PastWrite, type PlannedChange } from '../../../ops/commands/keys/change/plan.ts';
+import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
+import {
+  describeKept,
+  describeLeases,
+  describePassed,
+  describeReverts,
+  REVERT_PHRASES,
+  revertEffectOf,
+} from '../../../ops/commands/keys/change/wording.ts';
+import { summarizeValue } from '../../drawing/json-rows.ts';
 import { type Area, innerArea } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
@@ -12,67 +22,85 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import type { Hint, StatusLine } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
-import { countDone, countOverwrites, type KeyAction, needsOverride, soleSourceOf, unseenChangesOf } from './action-state.ts';
+import { canDropLeases, countOverwrites, type KeyAction, needsOverride, soleSourceOf, unseenChangesOf } from './action-state.ts';
 
-const PARTIAL_WARNING = 'The search has not listed all of its matches. Only the listed ones are included.';
+type PlanItem = PlannedChange | PastWrite | KeptKey;
 
-/** Leaves room for the title and the warnings. */
-export const planRowCount = ({ size }: State): number => Math.max(1, Math.floor((innerArea(size).height - 6) * 0.7));
+/** What the user may not expect comes first. */
+export function listPlanItems(action: KeyAction): readonly PlanItem[] {
+  const { plan, kept } = action.run;
+  if (action.verb === 'undo') return [...kept, ...revertsOf(plan.changes)];
+  const isUsual = ({ unseenRevision, overwrites }: PlannedChange): boolean => unseenRevision === undefined && !overwrites;
+  return [...plan.changes.filter((change) => !isUsual(change)), ...plan.changes.filter(isUsual)];
+}
 
-export function renderActionPanel(state: State, action: KeyAction, { width }: Area, glyphs: Glyphs): readonly Row[] {
-  const { verb, stage, undo, plan, batches, selections, problem, top } = action;
-  const room = planRowCount(state);
-  const paragraph = (text: string, style: Style): readonly Row[] =>
-    text === ''
-      ? []
-      : wrapTextByWord(escapeForTerminal(text), width - 2, glyphs.ellipsis).map((line) => textRow(` ${line}`, style));
-  const subject = undo?.entry.label ?? (plan.length === 0 ? '' : formatCountWithNoun(plan.length, 'key'));
-  const position =
-    stage === 'review' && plan.length > room ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(plan.length)}`)] : [];
-  const title = panelTitle(`${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(), width, glyphs, position);
-  const partial = paragraph(action.isPartial ? PARTIAL_WARNING : '', 'warn');
-  if (stage === 'naming') {
-    const names = selections
-      .slice(0, room)
-      .map(
-        ({ name, isPrefix }): Row => [
-          span(` ${sanitizeUntrustedText(name, width)}`),
-          dim(isPrefix ? '  and all keys in it' : ''),
-        ],
-      );
-    const more = selections.length > room ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')] : [];
-    return [title, ...paragraph(problem, 'bad'), ...partial, ...names, ...more];
-  }
-  if (stage !== 'review') return [title, ...paragraph(problem, 'bad')];
-  const overwrites = countOverwrites(action);
-  const unseen = unseenChangesOf(action);
-  const changed = `${formatCountWithNoun(unseen.length, 'key')} changed after being listed or marked. O continues anyway.`;
-  const listed = unseen.length === 0 ? plan : [...unseen, ...plan.filter(({ unseenRevision }) => unseenRevision === undefined)];
-  const skipped = undo?.skipped ?? [];
-  const skips = `Because of newer changes, this skips ${describeKeys(skipped.length, skipped)}.`;
-  const split = `This does not fit into one transaction: it takes ${formatWithCommas(batches.length)}. Other clients may see it half done.`;
+function remarkRows(action: KeyAction, width: number): readonly Row[] {
+  const { stage, notes, run, undo, revertProblem } = action;
+  const rows = (style: Style, ...texts: readonly (string | false)[]): readonly Row[] =>
+    texts
+      .flatMap((text) => (text === false ? [] : wrapTextByWord(escapeForTerminal(text), width - 2, '...')))
+      .map((line) => textRow(` ${line}`, style));
+  if (stage !== 'review') return rows(run.stop === null ? 'warn' : 'bad', ...notes);
+  const [overwrites, unseen, transactions] = [countOverwrites(action), unseenChangesOf(action).length, run.pending.length];
   return [
-    title,
-    ...partial,
-    ...paragraph(unseen.length === 0 ? '' : changed, 'bad'),
-    ...paragraph(skipped.length === 0 ? '' : skips, 'warn'),
-    ...paragraph(overwrites === 0 ? '' : `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`, 'bad'),
-    ...paragraph(batches.length > 1 ? split : '', 'warn'),
-    ...listed
-      .slice(top, top + room)
-      .map((change) => truncateRow(changeRow(action, change, width, glyphs), width, glyphs.ellipsis)),
+    ...rows('warn', ...notes, ...describePassed(undo?.passed ?? [])),
+    ...rows(
+      'bad',
+      revertProblem !== null && `${revertProblem} X exports the keys first.`,
+      unseen > 0 && `${formatCountWithNoun(unseen, 'key')} changed after being listed or marked. O continues anyway.`,
+      overwrites > 0 && `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`,
+    ),
+    ...rows('bold', ...(countKeys(run.plan.changes) > 1 ? describeReverts(run.plan) : [])),
+    ...rows(
+      'warn',
+      ...describeKept(run),
+      ...describeLeases(run.plan, run.plan.changes),
+      transactions > 1 && `This takes ${formatWithCommas(transactions)} transactions, so other clients may see it half done.`,
+    ),
   ];
 }
 
-function changeRow(
-  { undo }: KeyAction,
-  { key, target, overwrites, unseenRevision }: PlannedChange,
-  width: number,
-  glyphs: Glyphs,
-): Row {
-  const name = span(` ${sanitizeUntrustedText(key, width)}`);
-  const restored = undo?.restored.get(key);
-  if (restored !== undefined) return [name, dim(restored === 0 ? '  is deleted' : `  gets its value of rev ${restored}`)];
+const roomBelow = ({ size }: State, remarks: readonly Row[]): number =>
+  Math.max(1, Math.floor(innerArea(size).height * 0.7) - 2 - remarks.length);
+
+export const planRowCount = (state: State, action: KeyAction): number =>
+  roomBelow(state, remarkRows(action, innerArea(state.size).width));
+
+export function renderActionPanel(state: State, action: KeyAction, { width }: Area, glyphs: Glyphs): readonly Row[] {
+  const { verb, stage, undo, run, selections, top } = action;
+  const remarks = remarkRows(action, width);
+  const [room, items, count] = [
+    roomBelow(state, remarks),
+    stage === 'review' ? listPlanItems(action) : [],
+    run.plan.changes.length,
+  ];
+  const subject = undo?.entry.label ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
+  const position = items.length > room ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)] : [];
+  const title = panelTitle(`${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(), width, glyphs, position);
+  if (stage === 'naming') {
+    const more = selections.length > room ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')] : [];
+    return [title, ...remarks, ...selections.slice(0, room).map((each) => selectionRow(each, width)), ...more];
+  }
+  return [
+    title,
+    ...remarks,
+    ...items.slice(top, top + room).map((item) => truncateRow(itemRow(item, width, glyphs), width, glyphs.ellipsis)),
+  ];
+}
+
+function selectionRow({ name, isPrefix, search = '', except = [] }: KeySelection, width: number): Row {
+  const shown = span(` ${sanitizeUntrustedText(name, width)}`);
+  if (!isPrefix) return [shown];
+  const all = search === '' ? [dim(' all keys')] : [dim(' all matches of '), span(sanitizeUntrustedText(search, width))];
+  return [...all, ...(name === '' ? [] : [dim(' in'), shown]), dim(except.length === 0 ? '' : `, except for ${except.length}`)];
+}
+
+function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
+  const name = span(` ${sanitizeUntrustedText(item.key, width)}`);
+  if ('reason' in item) return [name, span(`  ${REVERT_PHRASES[item.reason][0]}`, 'warn')];
+  if (!('steps' in item))
+    return [name, dim(`  ${REVERT_PHRASES[revertEffectOf(item)][0]}  `), span(summarizeValue(item.before?.value ?? '', width))];
+  const { target, overwrites, unseenRevision } = item;
   const unseen = span(unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`, 'bad');
   if (target === undefined) return [name, unseen];
   return [
@@ -85,20 +113,20 @@ function changeRow(
 }
 
 export function renderActionLine(action: KeyAction, width: number, glyphs: Glyphs): StatusLine {
-  const { verb, stage, selections, line, plan, batches } = action;
+  const { verb, stage, selections, line, run } = action;
   if (stage === 'naming') {
     const label = soleSourceOf(selections) !== null ? 'new name' : 'into the folder';
     return renderPromptLine(` ${verb === 'export' ? 'to the file' : label}: `, line, width, glyphs);
   }
   const texts = {
     reading: 'Reading the keys.',
-    review: `Nothing is changed yet.${batches.length === 1 ? ' This is one transaction.' : ''}`,
+    review: `Nothing is changed yet.${run.pending.length === 1 ? ' This is one transaction.' : ''}`,
     running:
       verb === 'export'
         ? 'Writing the file.'
-        : `${formatWithCommas(countDone(action))} of ${formatWithCommas(plan.length)} done.`,
+        : `${formatWithCommas(countDone(run))} of ${formatWithCommas(countKeys(run.plan.changes))} done.`,
     stopping: 'Stopping after this step.',
-    failed: '',
+    report: '',
   };
   return { row: textRow(` ${texts[stage]}`, 'dim'), x: null };
 }
@@ -107,13 +135,18 @@ export function listActionHints(action: KeyAction): readonly Hint[] {
   const cancel: Hint = ['Esc', 'cancel'];
   const override = countOverwrites(action) > 0 ? 'and overwrite' : 'anyway';
   const accept: Hint = needsOverride(action) ? ['O', `${action.verb} ${override}`] : ['Enter', action.verb];
+  const leases: readonly Hint[] = canDropLeases(action)
+    ? [['L', `${action.verb === 'undo' ? 'restore' : 'copy'} ${action.dropsLeases ? 'with' : 'without'} leases`]]
+    : [];
+  const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
+  const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {
     naming: [['Enter', action.verb === 'export' ? 'export' : 'preview'], ['Ctrl-U', 'clear'], cancel],
     reading: [cancel],
-    review: [accept, cancel, ['Up Down', 'scroll']],
+    review: [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases, cancel, ['Up Down', 'scroll']],
     running: [['Esc', 'stop']],
     stopping: [],
-    failed: [['Esc', 'close']],
+    report: [...finish, ['Esc', 'close']],
   };
   return hints[action.stage];
 }

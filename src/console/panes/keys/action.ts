@@ -1,36 +1,46 @@
 /** Deletes, copies, renames or exports the selected keys, and undoes changes. Nothing is written before the user has seen it. */
 
 import { clamp } from '../../../base/numbers.ts';
+import { measureTextWidth } from '../../../base/text/cell-width.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { KvClient } from '../../../client/kv-client.ts';
+import type { ClusterDriver } from '../../../ops/cluster/driver.ts';
 import { atRevision } from '../../../ops/cluster/recording/past-keys.ts';
 import {
-  applyBatch,
-  checkBatches,
-  describeProgress,
-  planCopy,
-  planDelete,
-  readSelection,
-  splitIntoBatches,
-} from '../../../ops/commands/keys/change-plan.ts';
-import { planUndo, type UndoPlan } from '../../../ops/commands/keys/undo-plan.ts';
+  advance,
+  conclude,
+  countDone,
+  interrupt,
+  isOver,
+  isRefused,
+  journalUpdateOf,
+  type Outcome,
+  startRun,
+} from '../../../ops/commands/keys/change/executor.ts';
+import { findRevertProblem } from '../../../ops/commands/keys/change/history-room.ts';
+import type { Journal } from '../../../ops/commands/keys/change/journal.ts';
+import { createPlanBudget, planCopy, planDelete } from '../../../ops/commands/keys/change/plan.ts';
+import { planLastRevert } from '../../../ops/commands/keys/change/revert-plan.ts';
+import { readKeys, visitSelection } from '../../../ops/commands/keys/change/selection.ts';
+import { describeProgress, describeRemarks, NOT_IN_HISTORY } from '../../../ops/commands/keys/change/wording.ts';
 import { applyLineEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
 import { recordChange } from '../../actions/commands.ts';
+import { bindingOfKey } from '../../actions/keys.ts';
 import { moveByKey } from '../../actions/list.ts';
 import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
-import { addToJournal, dropFromJournal, keyJournal, markAsUndone } from '../../state/key-journal.ts';
+import { addToJournal, keyJournal } from '../../state/key-journal.ts';
 import { describeReadError } from '../../state/load.ts';
 import { startTask } from '../../state/messages.ts';
-import { type List, type Overlay, ownState } from '../../state/pane.ts';
+import { type List, type Overlay, ownState, show } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
-import { countDone, type KeyAction, needsOverride, PAST_VERBS, soleSourceOf } from './action-state.ts';
-import { listActionHints, planRowCount, renderActionLine, renderActionPanel } from './action-view.ts';
+import { canDropLeases, type KeyAction, needsOverride, newNameOf, soleSourceOf } from './action-state.ts';
+import { listActionHints, listPlanItems, planRowCount, renderActionLine, renderActionPanel } from './action-view.ts';
 import { keyList } from './pages.ts';
 import { dropResults } from './results.ts';
-import { type ListSelection, marks, selectedKeys } from './tree.ts';
+import { describeUnselected, marks, selectedKeys } from './tree.ts';
 
 export const keyAction: Overlay<KeyAction> = {
   type: 'key-action',
@@ -49,22 +59,41 @@ export const keyAction: Overlay<KeyAction> = {
       if (effect !== 'submit') return withOverlay(state, { ...action, line });
       return action.verb === 'export' ? runExport(state, action) : readPlan(state, action);
     }
-    if (action.stage === 'failed') return name === 'enter' ? closed(state) : state;
-    if (action.stage !== 'review') return state;
-    if (name === 'n') return cancel(state, action);
-    const accepts = needsOverride(action) ? name === 'O' : name === 'enter' || name === 'y';
-    if (!accepts) return moveByKey(state, planList(state, action), name) ?? state;
-    if (state.now - action.since < QUESTION_DEAD_MS) return state;
-    return refuseChange(closed(state)) ?? applyPlan(state, action);
+    if (action.stage === 'review') return onReviewKey(state, action, name);
+    if (action.stage !== 'report') return state;
+    if (bindingOfKey(state, name)?.action === 'undo-key-change') return beginAction(closed(state), 'undo');
+    if (name !== 'enter') return state;
+    return action.run.stop === null ? closed(state) : readPlan(state, action);
   },
 };
 
-const atStage = (state: State, action: KeyAction, stage: KeyAction['stage'], problem = ''): State =>
-  withOverlay<KeyAction>({ ...state, flash: null }, { ...action, stage, problem, since: state.now });
+const EXPORT_FILE = replaceEditorText(EMPTY_LINE_EDITOR_STATE, 'keys.ndjson');
+const NO_RUN = startRun({ verb: 'delete', changes: [], revision: 0 });
+const NO_CHANGE = [
+  'This console has no change to a key that it could undo.',
+  'The command revert takes back earlier changes, and brings back deleted keys:',
+  '  :revert KEY                       the last change of one key',
+  '  :revert --prefix P --to REVISION  all keys with a prefix',
+  '  :history KEY                      lists the revisions of a key',
+];
+
+const atStage = (state: State, action: KeyAction, stage: KeyAction['stage'], ...notes: readonly string[]): State =>
+  withOverlay<KeyAction>({ ...state, flash: null }, { ...action, stage, notes, since: state.now });
+
+function onReviewKey(state: State, action: KeyAction, name: string): State {
+  if (name === 'n' || (name === 'enter' && isOver(action.run))) return cancel(state, action);
+  if (name === 'L' && canDropLeases(action)) return readPlan(state, { ...action, dropsLeases: !action.dropsLeases });
+  if (name === 'X' && action.verb !== 'undo')
+    return atStage(state, { ...action, verb: 'export', line: EXPORT_FILE, previewed: action }, 'naming');
+  const accepts = needsOverride(action) ? name === 'O' : name === 'enter' || name === 'y';
+  if (!accepts || isOver(action.run)) return moveByKey(state, planList(state, action), name) ?? state;
+  if (state.now - action.since < QUESTION_DEAD_MS) return state;
+  return refuseChange(closed(state)) ?? continueRun(state, action);
+}
 
 function planList(state: State, action: KeyAction): List {
-  const page = planRowCount(state);
-  const last = Math.max(0, action.plan.length - page);
+  const page = planRowCount(state, action);
+  const last = Math.max(0, listPlanItems(action).length - page);
   return {
     cursor: action.top,
     count: last + 1,
@@ -76,17 +105,19 @@ function planList(state: State, action: KeyAction): List {
 /** A transaction that was sent cannot be taken back, so a running action stops after it. */
 function cancel(state: State, action: KeyAction): State {
   if (action.stage === 'running' || action.stage === 'stopping') return atStage(state, action, 'stopping');
-  return action.stage === 'failed' ? closed(state) : notify(closed(state), 'Nothing was changed.');
+  if (action.previewed !== null) return atStage(state, action.previewed, 'review');
+  if (action.stage === 'report') return closed(state);
+  return notify(closed(state), action.resumes === null ? 'Nothing was changed.' : 'The remaining keys were not changed.');
 }
 
 export function beginAction(before: State, verb: KeyAction['verb']): State {
   const refused = verb === 'export' ? null : refuseChange(before);
   if (refused !== null) return refused;
-  const [selections, entry] = [selectedKeys(before), keyJournal.get(before).entries.at(-1)];
-  if (verb === 'undo' && entry === undefined) return notify(before, 'This console has no change to a key that it could undo.');
+  const selections = selectedKeys(before);
+  if (verb === 'undo' && keyJournal.get(before).entries.length === 0)
+    return show(before, 'output', { title: 'undo', lines: NO_CHANGE, prose: false });
   if (verb !== 'undo' && selections.length === 0) return notify(before, 'No key under the cursor.');
   const state = { ...before, nextId: before.nextId + 1 };
-  const name = soleSourceOf(selections) ?? '';
   const action: KeyAction = {
     type: 'key-action',
     id: before.nextId,
@@ -94,159 +125,145 @@ export function beginAction(before: State, verb: KeyAction['verb']): State {
     stage: 'naming',
     since: state.now,
     selections,
-    line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, verb === 'export' ? 'keys.ndjson' : name),
-    undo: verb === 'undo' && entry !== undefined ? { entry, restored: new Map(), writes: [], skipped: [] } : null,
-    isPartial: verb !== 'undo' && selections.some(({ isPartial }) => isPartial),
-    plan: [],
-    batches: [],
-    written: [],
-    problem: '',
+    line: verb === 'export' ? EXPORT_FILE : replaceEditorText(EMPTY_LINE_EDITOR_STATE, soleSourceOf(selections) ?? ''),
+    dropsLeases: false,
+    resumes: null,
+    run: NO_RUN,
+    undo: null,
+    revertProblem: null,
+    previewed: null,
+    notes: [],
     top: 0,
   };
-  return verb === 'delete' || verb === 'undo' ? readPlan(state, action) : atStage(state, action, 'naming');
+  if (verb === 'undo') return readPlan(state, action);
+  const notes = describeUnselected(state);
+  return verb === 'delete' ? readPlan(state, action, ...notes) : atStage(state, action, 'naming', ...notes);
 }
 
-/** One key or folder gets the typed name. Several move into the typed folder, as with `mv`, and so does a key if it ends in `/`. */
-function newNameOf(text: string, isSole: boolean, { name, isPrefix, folder: found }: ListSelection): string {
-  const folder = text === '' || text.endsWith('/') ? text : `${text}/`;
-  const source = found ?? name;
-  if (isSole && (isPrefix || found !== undefined)) return folder + name.slice(source.length);
-  if (isSole && !text.endsWith('/')) return text;
-  return folder + name.slice(source.lastIndexOf('/', source.length - 2) + 1);
-}
-
-async function createPlan(kv: KvClient, action: KeyAction, signal: AbortSignal): Promise<UndoPlan> {
-  const { verb, selections, undo } = action;
-  if (undo !== null) return planUndo(kv, undo.entry, { signal });
-  const isSole = soleSourceOf(selections) !== null;
+async function withPlan(driver: ClusterDriver, action: KeyAction, journal: Journal, signal: AbortSignal): Promise<KeyAction> {
+  const { verb, selections, dropsLeases, resumes } = action;
+  if (verb === 'undo') {
+    // A second plan is for the same change as the first.
+    const entries = journal.filter(({ id }) => id === (action.undo?.entry.id ?? id));
+    const undo = await planLastRevert(driver.kv, entries, dropsLeases, { signal });
+    return { ...action, undo, run: undo === null ? NO_RUN : startRun(undo.plan), top: 0 };
+  }
   const plan = await (verb === 'copy' || verb === 'rename'
-    ? planCopy(kv, verb, selections, (selection) => newNameOf(action.line.text, isSole, selection), { signal })
-    : planDelete(kv, selections, { signal }));
-  return { plan, restored: new Map(), writes: [], skipped: [] };
+    ? planCopy(driver, { verb, selections, newName: (each) => newNameOf(action, each), dropsLeases, resumes }, { signal })
+    : planDelete(driver.kv, selections, { signal }));
+  return { ...action, run: startRun(plan), revertProblem: await findRevertProblem(driver, plan.changes), top: 0 };
 }
 
 const explain = (error: unknown): string =>
   error instanceof UsageError ? [error.message, error.next].filter(Boolean).join('; ') : describeReadError(error);
 
-const isOpen = (state: State, { id }: KeyAction): boolean => ownState(state, keyAction)?.id === id;
-
-function readPlan(state: State, action: KeyAction): State {
+function readPlan(state: State, action: KeyAction, ...notes: readonly string[]): State {
   return startTask(atStage(state, action, 'reading'), {
     name: 'key-action',
-    run: ({ driver, signal }) => createPlan(driver.kv, action, signal).catch((error: unknown) => ({ error })),
-    done: (later, read) => {
-      if (!isOpen(later, action)) return later;
-      if ('error' in read) return refusePlan(later, action, read.error);
-      if (read.plan.length === 0) return notify(closed(marks.reset(later)), 'These keys do not exist.', 'warn');
-      const undo = action.undo && { ...action.undo, restored: read.restored, writes: read.writes, skipped: read.skipped };
-      return atStage(later, { ...action, undo, plan: read.plan, batches: splitIntoBatches(read.plan) }, 'review');
+    run: ({ driver, signal }) => withPlan(driver, action, keyJournal.get(state).entries, signal).catch(explain),
+    done: (later, planned) => {
+      if (ownState(later, keyAction)?.id !== action.id) return later;
+      if (typeof planned === 'string') return atStage(later, action, action.stage === 'naming' ? 'naming' : 'report', planned);
+      return isOver(planned.run) ? reportEmptyPlan(later, planned) : atStage(later, planned, 'review', ...notes);
     },
   });
 }
 
-function refusePlan(state: State, action: KeyAction, error: unknown): State {
-  const problem = explain(error);
-  if (action.verb === 'copy' || action.verb === 'rename') return atStage(state, action, 'naming', problem);
-  if (action.undo === null || !(error instanceof UsageError)) return atStage(state, action, 'failed', problem);
-  // This change can never be undone, and must not block those before it.
-  const next = dropFromJournal(state, action.undo.entry);
-  const hint =
-    keyJournal.get(next).entries.length === 0 ? '' : ` ${keyFor(state.keymap, 'undo-key-change')} offers the change before it.`;
-  const subject = action.undo.entry.isPartlyUndone ? 'The rest' : 'This';
-  return atStage(next, action, 'failed', `${subject} cannot be undone: ${problem}. Nothing was changed.${hint}`);
+function reportEmptyPlan(before: State, action: KeyAction): State {
+  const { run, undo, resumes, verb } = action;
+  if (undo === null)
+    return notify(
+      closed(marks.reset(before)),
+      resumes === null ? 'These keys do not exist.' : `Nothing is left to ${verb}.`,
+      'warn',
+    );
+  const state = addToJournal(before, '', journalUpdateOf(run, undo.entry));
+  if (!isRefused(run)) return notify(closed(state), `Already undone: ${undo.entry.label}.`);
+  const hasEarlier = keyJournal.get(state).entries.some((entry) => !entry.isRefused);
+  const next = ` The next ${keyFor(state.keymap, 'undo-key-change')} tries it again, and otherwise offers the change before it.`;
+  return atStage(state, action, 'review', `No key of this change can be restored.${hasEarlier ? next : ''}`);
 }
 
-/** An undo of several transactions compares all keys first, so that a change during the preview does not stop it halfway. */
-function applyPlan(state: State, action: KeyAction): State {
-  if (action.undo === null || action.batches.length === 1) return applyNextBatch(state, action);
-  return startTask(atStage(state, action, 'reading'), {
-    name: 'key-action',
-    run: ({ driver }) => checkBatches(driver.kv, action.batches),
-    done: (later, problem) => {
-      if (!isOpen(later, action)) return later;
-      return problem === null ? applyNextBatch(later, action) : finish(later, action, problem);
-    },
-  });
-}
-
-function applyNextBatch(state: State, action: KeyAction): State {
-  const batch = action.batches[action.written.length];
-  if (batch === undefined) return finish(state, action, null);
-  return startTask(atStage(state, action, 'running'), {
+function continueRun(before: State, action: KeyAction): State {
+  const state = atStage(before, action, 'running');
+  if (isOver(action.run))
+    return startTask(state, {
+      name: 'key-action-batch',
+      run: ({ driver }) => conclude(driver.kv, action.run, {}),
+      done: (later, outcome) => finish(later, action, outcome),
+    });
+  return startTask(state, {
     name: 'key-action-batch',
-    run: ({ driver }) => applyBatch(driver.kv, batch),
-    done: (later, outcome) => {
-      if (outcome.type !== 'applied')
-        return finish(later, action, outcome.problem, outcome.type === 'unknown' ? batch.length : 0);
-      const next = { ...action, written: [...action.written, outcome.written] };
-      const stops = ownState(later, keyAction)?.stage !== 'running' && next.written.length < next.batches.length;
-      return stops ? finish(later, next, 'you stopped it') : applyNextBatch(later, next);
-    },
+    run: ({ driver }) => advance(driver.kv, action.run, {}),
+    done: (later, run) =>
+      continueRun(later, { ...action, run: ownState(later, keyAction)?.stage === 'running' ? run : interrupt(run) }),
   });
 }
 
-function finish(before: State, action: KeyAction, problem: string | null, unknown = 0): State {
-  const { verb, undo, plan, written } = action;
-  const done = countDone(action);
-  const label = `${verb} ${undo?.entry.label ?? (plan.length === 1 ? quoteWordIfNeeded(plan[0]?.key ?? '') : formatCountWithNoun(done, 'key'))}`;
-  const noted = undo === null ? addToJournal(before, label, written) : markAsUndone(before, undo.entry, undo, written);
-  const deleted = new Set(written.flatMap(({ keys }) => keys.flatMap(({ key, exists }) => (exists ? [] : key))));
+function finish(before: State, action: KeyAction, outcome: Outcome): State {
+  const [{ verb, undo }, { plan, applied, stop }, done] = [action, outcome, countDone(outcome)];
+  const keys = plan.changes.length === 1 ? quoteWordIfNeeded(plan.changes[0]?.key ?? '') : formatCountWithNoun(done, 'key');
+  const label = `${verb} ${undo?.entry.label ?? keys}${stop?.type === 'unknown' ? ', outcome unknown' : ''}`;
+  const noted = addToJournal(before, label, journalUpdateOf(outcome, undo?.entry));
+  const deleted = new Set(applied.flatMap((batch) => batch.keys.flatMap(({ key, exists }) => (exists ? [] : key))));
   const state = keyList.set(done === 0 ? noted : dropResults(recordChange(noted, label), deleted), { isOutdated: true });
-  if (undo !== null) return reportUndo(state, action, undo, problem, unknown);
-  const progress = describeProgress(PAST_VERBS[verb], plan, done, unknown);
-  const hint = done > 0 ? ` ${keyFor(state.keymap, 'undo-key-change')} undoes it.` : '';
-  const rest = done + unknown === 0 ? '' : ` To finish, ${verb} the remaining keys in the same way.`;
-  if (problem !== null) return atStage(state, action, 'failed', `${progress} Reason: ${problem}.${hint}${rest}`);
-  return notify(closed(marks.reset(state)), progress + hint);
+  const notes = [summarize(state, action, outcome), ...describeRemarks(outcome)];
+  if (stop?.type === 'conflict' && done === 0) return readPlan(state, action, `${notes[0]} This is the new preview.`);
+  if (stop !== null) return atStage(state, { ...action, resumes: action.resumes ?? plan.revision }, 'report', ...notes);
+  const fits = outcome.kept.length + outcome.newKeys.length === 0 && measureTextWidth(notes.join(' ')) < state.size.columns - 1;
+  return fits || notes.length === 1
+    ? notify(closed(marks.reset(state)), notes.join(' '))
+    : atStage(marks.reset(state), action, 'report', ...notes);
 }
 
-function reportUndo(
-  state: State,
+function summarize({ keymap }: State, { undo, revertProblem }: KeyAction, outcome: Outcome): string {
+  const [{ stop, kept, plan, isInHistory }, progress] = [outcome, describeProgress(outcome)];
+  if (undo !== null) {
+    if (stop !== null || countDone(outcome) === 0) return progress;
+    return kept.length > 0 || plan.hasLostKeys
+      ? `Undone in part: ${undo.entry.label}. ${progress}`
+      : `Undone: ${undo.entry.label}.`;
+  }
+  if (isInHistory === false) return `${progress} ${NOT_IN_HISTORY}`;
+  return isInHistory && revertProblem === null ? `${progress} ${keyFor(keymap, 'undo-key-change')} undoes it.` : progress;
+}
+
+/** From a preview, the file gets all keys of that plan, including those that it would overwrite. */
+async function readExported(
+  { kv }: ClusterDriver,
   action: KeyAction,
-  { entry, restored, skipped }: NonNullable<KeyAction['undo']>,
-  problem: string | null,
-  unknown: number,
-): State {
-  const except = skipped.length === 0 ? '' : `, except for ${formatCountWithNoun(skipped.length, 'key')}`;
-  if (problem === null) return notify(closed(marks.reset(state)), `Undone: ${entry.label}${except}.`);
-  const done = countDone(action);
-  if (done === 0)
-    return atStage(state, action, 'failed', `${describeProgress(PAST_VERBS.undo, action.plan, 0, unknown)} Reason: ${problem}.`);
-  const rest = action.plan.slice(done);
-  const deletions = rest.filter(({ key }) => restored.get(key) === 0).length;
-  const left = Object.entries({ restore: rest.length - deletions, delete: deletions })
-    .flatMap(([verb, count]) => (count === 0 ? [] : `${formatCountWithNoun(count, 'key')} to ${verb}`))
-    .join(' and ');
-  const doubt = unknown === 0 ? '' : ` The outcome is unknown for ${unknown} of them.`;
-  const next = `${keyFor(state.keymap, 'undo-key-change')} continues, and skips the keys that were changed.`;
-  return atStage(
-    state,
-    action,
-    'failed',
-    `Undone in part: ${entry.label}. That leaves ${left}.${doubt} Reason: ${problem}. ${next}`,
-  );
+  at: number | null,
+  signal: AbortSignal,
+): Promise<readonly KeyValue[]> {
+  const [kvs, spend] = [[] as KeyValue[], createPlanBudget()];
+  const keep = (each: KeyValue): void => {
+    spend(each);
+    kvs.push(each);
+  };
+  const planned = action.previewed?.run.plan.changes.flatMap(({ expected }) => expected.map(({ key }) => key));
+  if (planned === undefined) await visitSelection(at === null ? kv : atRevision(kv, at), action.selections, { signal }, keep);
+  else await readKeys(kv, planned, { signal }, keep);
+  return kvs;
 }
 
 function runExport(state: State, action: KeyAction): State {
-  const { at } = keyList.get(state);
   if (action.line.text.trim() === '') return atStage(state, action, 'naming', 'Type the name of a file.');
   return startTask(atStage(state, action, 'running'), {
     name: 'key-action',
     run: async ({ driver, signal }) => {
       try {
         const { exportToNewFile } = await import('../../../ops/transfer/export.ts');
-        const { keys } = await readSelection(at === null ? driver.kv : atRevision(driver.kv, at), action.selections, { signal });
-        const path = await exportToNewFile(
-          action.line.text,
-          keys.map(({ kv }) => kv),
-          signal,
-        );
-        return { text: `Exported ${formatCountWithNoun(keys.length, 'key')} to ${path}` };
+        const kvs = await readExported(driver, action, keyList.get(state).at, signal);
+        return {
+          text: `Exported ${formatCountWithNoun(kvs.length, 'key')} to ${await exportToNewFile(action.line.text, kvs, signal)}`,
+        };
       } catch (error) {
         return { problem: explain(error) };
       }
     },
-    done: (later, { text, problem }) =>
-      text === undefined ? atStage(later, action, 'naming', problem) : notify(closed(later), text),
+    done: (later, { text, problem = '' }) => {
+      if (text === undefined) return atStage(later, action, 'naming', problem);
+      return action.previewed === null ? notify(closed(later), text) : atStage(later, action.previewed, 'review', text);
+    },
   });
 }

@@ -31,7 +31,17 @@ import { isKey } from './folders.ts';
 import { isScanned, type KeyList, keyList, loadPage, restartList } from './pages.ts';
 import { isScanning, loadResults, stopScan } from './results.ts';
 import { nextOrderAfter } from './scan.ts';
-import { closeFolder, keyUnderCursor, marks, openFolder, rowUnderCursor, toggleFolder, toggleMark, treeList } from './tree.ts';
+import {
+  closeFolder,
+  keyUnderCursor,
+  marks,
+  openFolder,
+  rowUnderCursor,
+  toggleAllMarks,
+  toggleFolder,
+  toggleMark,
+  treeList,
+} from './tree.ts';
 import { keysOfThePast, layoutOf, renderKeysView } from './view.ts';
 
 const changeList = (state: State, change: Partial<KeyList>): State =>
@@ -110,6 +120,13 @@ const OWN_KEYS: readonly Binding[] = [
     run: openSearch,
   },
   { ...bind('mark-key', 'space', 'Mark or unmark the key or folder under the cursor.', toggleMark), hint: 'mark' },
+  {
+    action: 'mark-all-keys',
+    keys: ['a', 'ctrl-a'],
+    hint: 'mark all',
+    summary: 'Mark all matches of the search, or all keys; pressed again, none.',
+    run: toggleAllMarks,
+  },
   bind('new-key', 'n', 'Add a key: opens the command line with put.', newKey),
   {
     action: 'edit-key',
@@ -148,7 +165,7 @@ const OWN_KEYS: readonly Binding[] = [
   bind('export-keys', 'X', 'Export the marked keys, or the key or folder under the cursor, to a new file.', (state) =>
     beginAction(state, 'export'),
   ),
-  bind('undo-key-change', 'U', "Undo this console's last change to keys, unless they were changed since.", (state) =>
+  bind('undo-key-change', 'U', "Undo this console's last change to keys, except for those that were changed since.", (state) =>
     beginAction(state, 'undo'),
   ),
   bind('order-keys', 'o', 'Order the keys by name, size or last change.', nextOrder),
@@ -216,7 +233,7 @@ export const keysView: View = {
   },
   update: (state, message, before) => {
     if (isRewound(state, before)) return restartList(keyJournal.reset(state));
-    const noted = message.type === 'finished' ? addToJournal(state, message.change ?? '', message.result.written ?? []) : state;
+    const noted = message.type === 'finished' ? addToJournal(state, message.change ?? '', message.result) : state;
     const hasChanged = keyJournal.get(noted) !== keyJournal.get(before) && keyList.get(noted).loadedAt !== null;
     return hasChanged ? keyList.set(noted, { isOutdated: true }) : noted;
   },

@@ -1,8 +1,11 @@
 /** The rows of the key list as the user sees them: the cursor, folders that open and close, and marks. */
 
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
-import type { KeySelection } from '../../../ops/commands/keys/change-plan.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
+import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
+import { parseKeySearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
+import { keyFor } from '../../input/keymap.ts';
 import type { List } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, type State } from '../../state/state.ts';
@@ -77,45 +80,86 @@ export function closeFolder(state: State): State {
   return folder === undefined ? notify(state, 'No open folder at the cursor.') : toggleFolder(moveToRow(state, folder), folder);
 }
 
-export interface ListSelection extends KeySelection {
-  /** The folder of a search through which this key was selected. */
-  readonly folder?: string;
-  /** That folder may have matches which the search has not listed. */
-  readonly isPartial?: boolean;
+export const marks = slot<{ readonly selections: readonly KeySelection[] }>({ selections: [] });
+
+/** During a search, a prefix stands for all of its matches, even those that the list has no room for. */
+function selectPrefix(state: State, name: string): KeySelection {
+  const { search, revision } = keyList.get(state);
+  return { name, isPrefix: true, search, seenRevision: revision };
 }
 
-export const marks = slot<{ readonly selections: readonly ListSelection[] }>({ selections: [] });
+function selectRow(state: State, row: TreeRow): KeySelection {
+  const kv = keyOf(row);
+  return kv === undefined ? selectPrefix(state, row.key) : { name: kv.key, isPrefix: false, seenRevision: kv.modRevision };
+}
 
-/** In the results of a search, a folder stands only for the keys that were found in it. */
-function selectionsOf(state: State, row: TreeRow): readonly ListSelection[] {
-  const { search, found, scan, hasAllResults, revision } = keyList.get(state);
-  const isPrefix = keyOf(row) === undefined;
-  if (!isPrefix || search === '') return [{ name: row.key, isPrefix, seenRevision: keyOf(row)?.modRevision ?? revision }];
-  const isPartial = !hasAllResults || (scan !== null && scan.found.length < scan.matched);
-  return found
-    .filter(({ key }) => key.startsWith(row.key))
-    .map(({ key, modRevision }) => ({ name: key, isPrefix: false, seenRevision: modRevision, folder: row.key, isPartial }));
+const isSame = (a: KeySelection, b: KeySelection): boolean =>
+  a.name === b.name && a.isPrefix === b.isPrefix && a.search === b.search;
+
+function covers(state: State, { name, isPrefix, search = '' }: KeySelection, row: TreeRow): boolean {
+  const kv = keyOf(row);
+  if (!isPrefix) return name === kv?.key;
+  if (!row.key.startsWith(name)) return false;
+  return search === '' || (kv === undefined ? search === keyList.get(state).search : parseKeySearch(search).match(kv) !== null);
 }
 
 export const isMarked = (state: State, row: TreeRow): boolean =>
-  marks.get(state).selections.some(({ name, isPrefix }) => (isPrefix ? row.key.startsWith(name) : name === keyOf(row)?.key));
+  marks.get(state).selections.some((each) => covers(state, each, row) && !each.except?.includes(row.key));
 
 export function toggleMark(state: State): State {
   const row = rowUnderCursor(state);
   if (row === undefined) return notify(state, 'No key under the cursor.');
-  const [own, { selections }] = [selectionsOf(state, row), marks.get(state)];
-  const around = selections.find(({ name, isPrefix }) => isPrefix && row.parent.startsWith(name));
-  if (around !== undefined)
-    return notify(state, `The whole folder ${quoteWordIfNeeded(around.name)} is marked. Unmark it first.`);
-  const others = selections.filter((each) => !own.some(({ name, isPrefix }) => name === each.name && isPrefix === each.isPrefix));
-  const wasMarked = selections.length - others.length === own.length;
-  const next = marks.set(state, { selections: wasMarked ? others : [...others, ...own] });
-  const { cursor, count, select } = treeList(next);
+  const [own, wasMarked] = [selectRow(state, row), isMarked(state, row)];
+  const others = marks.get(state).selections.filter((each) => !isSame(each, own));
+  const around = others.filter((each) => covers(state, each, row));
+  if (own.isPrefix && around[0] !== undefined)
+    return notify(
+      state,
+      `The whole ${around[0].name === '' ? 'list' : `folder ${quoteWordIfNeeded(around[0].name)}`} is marked. Unmark it first.`,
+    );
+  const selections = others.map((each) => {
+    const { except = [] } = each;
+    return around.includes(each)
+      ? { ...each, except: wasMarked ? [...except, row.key] : except.filter((key) => key !== row.key) }
+      : each;
+  });
+  const { cursor, count, select } = treeList(
+    marks.set(state, { selections: wasMarked || around.length > 0 ? selections : [...selections, own] }),
+  );
   return select(Math.min(cursor + 1, count - 1), false);
 }
 
+export function isAllMarked(state: State): boolean {
+  const [only, second] = marks.get(state).selections;
+  return (
+    only !== undefined &&
+    second === undefined &&
+    !only.except?.length &&
+    isSame(only, selectPrefix(state, keyList.get(state).prefix))
+  );
+}
+
+/** Replaces all marks, since those of an earlier search are out of sight. */
+export function toggleAllMarks(state: State): State {
+  const { prefix, rows } = keyList.get(state);
+  if (isAllMarked(state)) return marks.reset(state);
+  return rows.length === 0
+    ? notify(state, 'There is no key to mark.')
+    : marks.set(state, { selections: [selectPrefix(state, prefix)] });
+}
+
 /** What an action applies to: the marks, or else the row under the cursor. */
-export function selectedKeys(state: State): readonly ListSelection[] {
+export function selectedKeys(state: State): readonly KeySelection[] {
   const [{ selections }, row] = [marks.get(state), rowUnderCursor(state)];
-  return selections.length > 0 || row === undefined ? selections : selectionsOf(state, row);
+  return selections.length > 0 || row === undefined ? selections : [selectRow(state, row)];
+}
+
+/** A user who has just searched may expect an action to take all matches. */
+export function describeUnselected(state: State): readonly string[] {
+  const { prefix, search, scan, keyCount } = keyList.get(state);
+  const matches = scan?.matched ?? keyCount;
+  if (prefix + search === '' || matches < 2 || marks.get(state).selections.length > 0 || !keyUnderCursor(state)) return [];
+  return [
+    `This takes 1 of ${formatWithCommas(matches)} matches. To mark them all, press Esc and ${keyFor(state.keymap, 'mark-all-keys')}.`,
+  ];
 }

@@ -138,7 +138,8 @@ export class FaultController {
   undo(): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       const newest = ledger.faults.at(-1);
-      if (newest === undefined) throw new ClusterError('No fault is active: there is nothing to undo.');
+      if (newest === undefined)
+        throw new ClusterError('No fault is active: there is nothing to undo. To take back a change to keys, use revert.');
       return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest);
     });
   }

@@ -2,17 +2,15 @@
 
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import {
-  type CommandArgs,
-  type CommandContext,
-  type CommandResult,
-  type CommandSpec,
-  defineCommand,
-  type WrittenKeys,
-} from '../command.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { applyBatch, type ChangePlan, describeProgress, planCopy, splitIntoBatches } from './change-plan.ts';
+import { adviseRevert, EXIT_CODES, formatCommand, warnOfLoss } from './change/advice.ts';
+import { inquiryOptions } from './change/batch.ts';
+import { countDone, execute, journalUpdateOf, type Run, startRun } from './change/executor.ts';
+import { countKeys, type Plan, planCopy } from './change/plan.ts';
+import type { KeySelection } from './change/selection.ts';
+import { describeLeases, describeProgress, describeRemarks } from './change/wording.ts';
 import { describeKeys } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
@@ -20,23 +18,20 @@ const FLAGS = {
   prefix: flag.switch('all keys that begin with OLD; NEW replaces that part of their names'),
   overwrite: flag.switch('replace keys that already have a new name'),
   inBatches: flag.switch('allow several transactions, if the keys do not fit into one'),
+  noLease: flag.switch('give the new keys no lease, so that they do not expire with the old ones'),
+  resume: flag.integer('finish the same command, which began at this revision and stopped halfway', 1),
   dryRun: flag.switch('only list the old and new names'),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
 
-const WORDS = {
-  copy: { present: 'copies', past: 'Copied' },
-  rename: { present: 'renames', past: 'Renamed' },
-} as const;
+const WORDS = { copy: { present: 'copies', alias: 'cp' }, rename: { present: 'renames', alias: 'mv' } } as const;
 type Verb = keyof typeof WORDS;
-
-/** For a plan that stopped: an error, a condition that did not hold, and an unknown outcome. */
-const EXIT_CODES = { failed: 1, conflict: 3, unknown: 4 } as const;
 
 const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
   defineCommand({
     name: verb,
+    aliases: [WORDS[verb].alias],
     group: 'keys and values',
     summary,
     params: [
@@ -46,18 +41,23 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
     flags: FLAGS,
     examples: [`${verb} user:42 user:142`, `${verb} staging/ production/ --prefix`],
     effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
-    preview: async (context, args) => {
+    review: async (context, args) => {
       const plan = await readPlan(verb, context, args);
-      const replaced =
-        args.flags.overwrite && plan.some(({ overwrites }) => overwrites) ? `, and replaces ${describeExisting(plan)}` : '';
-      const keys = describeKeys(
-        plan.length,
-        plan.map(({ key }) => key),
-      );
-      const warning = findSlashWarning(plan, args);
-      return `${WORDS[verb].present} ${keys} to ${quoteConsoleShellWord(getRequiredArgument(args, 'new'))}${replaced}${warning === null ? '' : `; ${warning}`}`;
+      const [names, existing, warning] = [
+        plan.changes.map(({ key }) => key),
+        describeExisting(plan),
+        findNameWarning(plan, args),
+      ];
+      const text = `${WORDS[verb].present} ${describeKeys(names.length, names)} to ${quoteConsoleShellWord(namesOf(args)[1])}${existing === null ? '' : `, and replaces ${existing}`}${warning === null ? '' : `; ${warning}`}`;
+      const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
+      return {
+        text: names.length === 0 || findRefusal(startRun(plan), args) !== null ? null : text,
+        details: [...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss],
+        isRisky: loss.length > 0 || (warning !== null && !args.flags.prefix),
+        run: () => runCopy(verb, context, args, plan),
+      };
     },
-    run: (context, args) => runCopy(verb, context, args),
+    run: async (context, args) => runCopy(verb, context, args, await readPlan(verb, context, args)),
   });
 
 export const COPY_COMMANDS: readonly CommandSpec[] = [
@@ -65,100 +65,147 @@ export const COPY_COMMANDS: readonly CommandSpec[] = [
   defineCopyCommand('rename', 'Rename a key, or all keys with a prefix; exit code 3 when OLD is missing or NEW exists.'),
 ];
 
-function readPlan(verb: Verb, context: CommandContext, args: Args): Promise<ChangePlan> {
-  const [name, newName] = [getRequiredArgument(args, 'old'), getRequiredArgument(args, 'new')];
+const namesOf = (args: Args): readonly [string, string] => [getRequiredArgument(args, 'old'), getRequiredArgument(args, 'new')];
+
+/** The keys that the command may write. */
+const scopeOf = (verb: Verb, args: Args): readonly KeySelection[] =>
+  namesOf(args)
+    .slice(verb === 'copy' ? 1 : 0)
+    .map((name) => ({ name, isPrefix: args.flags.prefix }));
+
+function readPlan(verb: Verb, context: CommandContext, args: Args, options = callOptions(context, args)): Promise<Plan> {
+  const [name, newName] = namesOf(args);
   // A script with an empty variable would move every key.
   if (name === '') throw new UsageError('OLD is empty', { next: 'name a key or a prefix' });
-  const selection = { name, isPrefix: args.flags.prefix };
-  return planCopy(requireTransactionalStore(context), verb, [selection], () => newName, callOptions(context, args));
+  requireTransactionalStore(context);
+  const { prefix: isPrefix, noLease: dropsLeases, resume: resumes } = args.flags;
+  return planCopy(
+    context.driver,
+    { verb, selections: [{ name, isPrefix }], newName: () => newName, dropsLeases, resumes },
+    options,
+  );
 }
 
-function describeExisting(plan: ChangePlan): string {
-  const names = plan.flatMap(({ overwrites, target = '' }) => (overwrites ? [target] : []));
-  return describeKeys(names.length, names);
+function describeExisting({ changes }: Plan): string | null {
+  const names = changes.flatMap(({ overwrites, target = '' }) => (overwrites ? [target] : []));
+  return names.length === 0 ? null : describeKeys(names.length, names);
 }
 
-/** NEW replaces OLD as plain text, so a forgotten slash joins two parts of a name or doubles a slash. */
-function findSlashWarning(plan: ChangePlan, args: Args): string | null {
-  const [name, newName] = [getRequiredArgument(args, 'old'), getRequiredArgument(args, 'new')];
-  if (!args.flags.prefix || newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
-  const example = name.endsWith('/') ? plan[0] : plan.find(({ key }) => key.startsWith(`${name}/`));
+const adviseOnLeases = ({ verb, dropsLeases, changes }: Plan): readonly string[] =>
+  verb === 'copy' && !dropsLeases && changes.some(({ leases }) => leases.length > 0)
+    ? ['A copy that is made with --no-lease does not expire.']
+    : [];
+
+/** NEW replaces OLD as plain text, so it is never a folder to move into, and a forgotten slash joins two parts of a name. */
+function findNameWarning({ changes }: Plan, args: Args): string | null {
+  const [name, newName] = namesOf(args);
+  if (!args.flags.prefix) {
+    const ownName = name.split(/[/:]/).at(-1);
+    if (changes.length === 0 || ownName === '' || !/[/:]$/.test(newName)) return null;
+    return `NEW is the whole name of the key; to put it into that folder, name it ${quoteConsoleShellWord(newName + ownName)}`;
+  }
+  if (newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
+  const example = name.endsWith('/') ? changes[0] : changes.find(({ key }) => key.startsWith(`${name}/`));
   if (example === undefined) return null;
   return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
 }
 
 /** Null if the flags allow the plan. */
-function findRefusal(
-  plan: ChangePlan,
-  transactions: number,
-  { flags }: Args,
-): { readonly exit: 2 | 3; readonly problem: string } | null {
-  if (!flags.overwrite && plan.some(({ overwrites }) => overwrites))
-    return { exit: 3, problem: `it would replace ${describeExisting(plan)}; --overwrite allows that` };
-  if (transactions > 1 && !flags.inBatches)
-    return { exit: 2, problem: `it takes ${transactions} transactions; --in-batches allows that` };
+function findRefusal({ plan, pending }: Run, { flags }: Args): { readonly exit: 2 | 3; readonly problem: string } | null {
+  const existing = flags.overwrite ? null : describeExisting(plan);
+  if (existing !== null) return { exit: 3, problem: `it would replace ${existing}; --overwrite allows that` };
+  if (pending.length > 1 && !flags.inBatches)
+    return { exit: 2, problem: `it takes ${pending.length} transactions; --in-batches allows that` };
   return null;
 }
 
-const HOW_TO_FINISH: Readonly<Record<Verb, string>> = {
-  copy: 'To finish, run the same command again with --overwrite.',
-  rename: 'To finish, run the same command again.',
-};
-
-async function runCopy(verb: Verb, context: CommandContext, args: Args): Promise<CommandResult> {
-  const plan = await readPlan(verb, context, args);
-  const batches = splitIntoBatches(plan);
-  const written: WrittenKeys[] = [];
-  let done = 0;
-  const warning = findSlashWarning(plan, args);
-  const finish = (exit: CommandResult['exit'], lines: readonly string[], more: object = {}): CommandResult => ({
-    lines: warning === null ? lines : [...lines, `Warning: ${warning}.`],
+/** In a script, the remarks go to standard error, since the script may read the other lines. */
+function resultOf(
+  context: CommandContext,
+  args: Args,
+  run: Run,
+  lines: readonly string[],
+  remarks: readonly string[] = [],
+  more: object = {},
+): CommandResult {
+  const { plan, applied, pending, stop } = run;
+  const warning = findNameWarning(plan, args);
+  const warnings = warning === null ? [] : [`Warning: ${warning}.`];
+  const [main, aside] = args.flags.prefix ? [[...lines, ...warnings], remarks] : [lines, [...warnings, ...remarks]];
+  const leases = plan.dropsLeases ? [] : [...new Set(plan.changes.flatMap((change) => change.leases))];
+  return {
+    lines: context.isInteractive ? [...main, ...aside] : main,
+    ...(aside.length > 0 && { notice: aside.join(' ') }),
     json: {
-      keys: plan.length,
-      done,
-      transactions: batches.length,
-      revision: written.at(-1)?.revision ?? null,
+      keys: plan.changes.length,
+      done: countDone(run),
+      transactions: applied.length + pending.length,
+      revision: applied.at(-1)?.revision ?? null,
       ...(warning !== null && { warning }),
+      ...(leases.length > 0 && { leases }),
+      ...(stop !== null && { problem: stop.problem, unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0 }),
       ...more,
     },
-    exit,
-    written,
-  });
-  const stop = (exit: CommandResult['exit'], problem: string, unknown = 0): CommandResult =>
-    finish(
-      exit,
-      [
-        `${describeProgress(WORDS[verb].past, plan, done, unknown)} Reason: ${problem}.`,
-        ...(done + unknown === 0 ? [] : [HOW_TO_FINISH[verb]]),
-      ],
-      { problem, unknown },
-    );
+    exit: stop === null ? 0 : EXIT_CODES[stop.type],
+    ...journalUpdateOf(run),
+  };
+}
 
-  if (plan.length === 0)
-    return stop(3, args.flags.prefix ? 'no key has this prefix' : 'there is no such key; for a folder, add --prefix');
-  const refusal = findRefusal(plan, batches.length, args);
-  if (args.flags.dryRun) {
-    const changes = plan.map(({ key, target = '', overwrites }) => ({ key, target, overwrites }));
-    const lines = changes.map(
-      ({ key, target, overwrites }) =>
-        `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
-    );
-    if (refusal === null) return finish(0, lines, { changes });
-    const { exit, problem } = refusal;
-    return finish(exit, [...lines, `The ${verb} would be refused: ${problem}.`], { changes, problem });
+async function listChanges(verb: Verb, context: CommandContext, args: Args, run: Run): Promise<CommandResult> {
+  const [{ plan }, refusal] = [run, findRefusal(run, args)];
+  const changes = plan.changes.map(({ key, target = '', overwrites }) => ({ key, target, overwrites }));
+  const lines = changes.map(
+    ({ key, target, overwrites }) => `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
+  );
+  const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
+  const remarks = [...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss];
+  const more = { changes, revertible: loss.length === 0 };
+  if (refusal === null) return resultOf(context, args, run, lines, remarks, more);
+  const { exit, problem } = refusal;
+  return {
+    ...resultOf(context, args, run, [...lines, `The ${verb} would be refused: ${problem}.`], remarks, { ...more, problem }),
+    exit,
+  };
+}
+
+async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<CommandResult> {
+  const [run, options] = [startRun(plan), callOptions(context, args)];
+  const refuse = (problem: string): CommandResult => {
+    const refused: Run = { ...run, stop: { type: 'conflict', problem } };
+    return resultOf(context, args, refused, [describeProgress(refused)]);
+  };
+  if (plan.changes.length === 0) {
+    if (args.flags.resume !== null) return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
+    return refuse(args.flags.prefix ? 'no key has this prefix' : 'there is no such key; for a folder, add --prefix');
   }
-  if (refusal?.exit === 3) return stop(3, refusal.problem);
+  if (args.flags.dryRun) return listChanges(verb, context, args, run);
+  const refusal = findRefusal(run, args);
+  if (refusal?.exit === 3) return refuse(refusal.problem);
   if (refusal !== null)
-    throw new UsageError(`these keys take ${batches.length} transactions`, {
+    throw new UsageError(`these keys take ${run.pending.length} transactions`, {
       next: 'add --in-batches; other clients may then see the change half done',
     });
-  for (const batch of batches) {
-    if (context.signal.aborted) return stop(1, 'it was interrupted');
-    const outcome = await applyBatch(context.driver.kv, batch, callOptions(context, args));
-    if (outcome.type !== 'applied')
-      return stop(EXIT_CODES[outcome.type], outcome.problem, outcome.type === 'unknown' ? batch.length : 0);
-    written.push(outcome.written);
-    done += batch.length;
-  }
-  return { ...finish(0, [describeProgress(WORDS[verb].past, plan, done)]), trailer: `rev ${written.at(-1)?.revision}` };
+  const outcome = await execute(context.driver.kv, plan, options);
+  const { applied, stop, newKeys } = outcome;
+  const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');
+  const lines = [describeProgress(outcome), ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : [])];
+  const remarks = [
+    ...describeRemarks(outcome),
+    ...(stop === null ? adviseOnLeases(plan) : []),
+    ...(await adviseRevert(context, outcome, scopeOf(verb, args), options)),
+  ];
+  const result = resultOf(context, args, outcome, lines, remarks, newKeys.length > 0 ? { newKeys } : {});
+  return stop === null ? { ...result, trailer: `rev ${applied.at(-1)?.revision}` } : result;
+}
+
+/** Plans the rest, to learn whether it would replace a key that another client has written. */
+async function adviseFinish(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<string> {
+  const { prefix, overwrite, noLease } = args.flags;
+  const resume = args.flags.resume ?? plan.revision;
+  const options = inquiryOptions(callOptions(context, args));
+  const existing = overwrite
+    ? null
+    : await readPlan(verb, context, { ...args, flags: { ...args.flags, resume } }, options).then(describeExisting, () => null);
+  const flags = { prefix, 'in-batches': prefix, overwrite: overwrite || existing !== null, 'no-lease': noLease, resume };
+  return `To finish${existing === null ? '' : `, and replace ${existing}`}: ${formatCommand(context, verb, namesOf(args), flags)}`;
 }

@@ -7,26 +7,20 @@ import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { CallOptions, KvClient } from '../../../client/kv-client.ts';
-import { readRangePages, toKeyBounds } from '../../../client/range-pages.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
-import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
-import {
-  type CommandArgs,
-  type CommandContext,
-  type CommandResult,
-  defineCommand,
-  type WrittenKeys,
-  writtenKey,
-} from '../command.ts';
+import { singleKeyRange } from '../../../store/kv/key-order.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, writtenKey } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { commandResultFromError, failureOf } from '../failure.ts';
 import { flag } from '../flag.ts';
+import { diagnoseFailure } from '../remedy.ts';
+import { adviseRevert, formatCommand } from './change/advice.ts';
+import { countDone, execute, journalUpdateOf, lastRevisionOf, type Outcome, type Stop } from './change/executor.ts';
+import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
+import { describeProgress, describeRemarks } from './change/wording.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
-import { previewKeyChange, previewRangeDelete } from './key-preview.ts';
+import { previewKeyChange, previewRangeDelete, selectionAround } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
-
-/** Half of the limit per revision, since other clients may add keys between the count and the deletion. */
-const BATCH_KEYS = LIMITS.changesPerRevision / 2;
 
 const FLAGS = {
   ifRevision: flag.integer('only if the key was last changed at this revision, as get shows it'),
@@ -35,6 +29,7 @@ const FLAGS = {
   to: flag.key('all keys before this one'),
   all: flag.switch('all keys of the store'),
   inBatches: flag.switch(`several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`),
+  dryRun: flag.switch('only count the keys, and say whether revert could bring them back'),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
@@ -47,21 +42,19 @@ export const DELETE_COMMAND = defineCommand({
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
   flags: FLAGS,
   examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
-  effect: ({ values }) => (values.has('key') ? 'changes' : 'irreversible'),
-  preview: (context, args) => {
+  effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
+  preview: previewKeyChange,
+  review: async (context, args) => {
     const range = rangeFromFlags(args);
-    if (range === null) return previewKeyChange(context, args);
-    requireTransactionalStore(context);
-    return previewRangeDelete(context, range, callOptions(context, args));
+    if (range === null) return null;
+    const { plan, text, details } = await previewRange(context, args, range);
+    return { text, details, isRisky: true, run: () => deleteRange(context, args, range, plan) };
   },
   run: async (context, args) => {
     const key = args.values.get('key');
     const range = rangeFromFlags(args);
-    if (key !== undefined && range !== null)
-      throw new UsageError('del takes either a key or a range', {
-        next: 'write del KEY, del --prefix P, or del --from A --to B',
-      });
-    if (range !== null) return deleteRange(context, args, range);
+    if (args.flags.dryRun) return countRange(context, args, range ?? singleKeyRange(key ?? ''));
+    if (range !== null) return deleteRange(context, args, range, await planUnseen(context, args, range));
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
     if (args.flags.inBatches) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
     const revision = args.flags.ifRevision;
@@ -75,6 +68,8 @@ function rangeFromFlags(args: Args): KeyRange | null {
   const bounds = { ...(prefix == null ? {} : { prefix }), ...(start == null ? {} : { start }), ...(end == null ? {} : { end }) };
   const isAll = args.flags.all;
   if (!isAll && Object.keys(bounds).length === 0) return null;
+  if (args.values.has('key'))
+    throw new UsageError('del takes either a key or a range', { next: 'write del KEY, del --prefix P, or del --from A --to B' });
   if (args.flags.ifRevision !== null)
     throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
   if (isAll && Object.keys(bounds).length > 0)
@@ -85,15 +80,19 @@ function rangeFromFlags(args: Args): KeyRange | null {
   return isAll ? { prefix: '' } : bounds;
 }
 
+function explainPattern(key: string): string | null {
+  const prefix = prefixFromGlobPattern(key);
+  if (prefix === null) return key.includes('*') ? 'del takes no pattern; search lists the keys that match one' : null;
+  return `del takes no pattern; to delete these keys, write: del ${prefix === '' ? '--all' : `--prefix ${quoteConsoleShellWord(prefix)}`}`;
+}
+
 async function deleteKey(context: CommandContext, args: Args, key: string): Promise<CommandResult> {
   const started = performance.now();
   const { deleted, revision } = await context.driver.kv.delete(key, callOptions(context, args));
-  const prefix = deleted ? null : prefixFromGlobPattern(key);
+  const notice = deleted ? null : explainPattern(key);
   return {
-    ...(prefix !== null && {
-      notice: `del takes no pattern; to delete these keys, write: del --prefix ${quoteConsoleShellWord(prefix)}`,
-    }),
-    lines: [`(integer) ${deleted ? 1 : 0}`],
+    ...(notice !== null && { notice }),
+    lines: [`(integer) ${deleted ? 1 : 0}`, ...(notice !== null && context.isInteractive ? [notice] : [])],
     raw: deleted ? '1\n' : '0\n',
     json: { deleted, revision },
     ...(deleted && { written: writtenKey(key, revision, false) }),
@@ -119,24 +118,49 @@ async function deleteUnchangedKey(context: CommandContext, args: Args, key: stri
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
 
-type DeletePart = (part: KeyRange) => ReturnType<KvClient['deleteRange']>;
+async function previewRange(context: CommandContext, args: Args, range: KeyRange): ReturnType<typeof previewRangeDelete> {
+  const { inBatches } = args.flags;
+  const preview = await previewRangeDelete(context, [range], inBatches, callOptions(context, args));
+  const hasLimit = !inBatches && !context.driver.dialect?.hasByteKeys;
+  if (hasLimit && countKeys(preview.plan.changes) > LIMITS.changesPerRevision) throw tooManyKeys();
+  return preview;
+}
 
-async function deleteRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
-  const started = performance.now();
-  const store = requireTransactionalStore(context);
-  const options = callOptions(context, args);
-  const written: WrittenKeys[] = [];
-  const deletePart: DeletePart = async (part) => {
-    const result = await store.deleteRange(part, options);
-    if (result.deleted > 0) written.push({ revision: result.revision, keys: [], deletedRanges: [part] });
-    return result;
-  };
-  const { deleted, revision } = await (args.flags.inBatches
-    ? deleteInBatches(store, range, options, deletePart)
-    : deletePart(range).catch(explainTooManyKeys));
+async function countRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
+  if (args.flags.ifRevision !== null)
+    throw new UsageError('--dry-run and --if-revision exclude each other', { next: 'get KEY shows its revision' });
+  const { plan, text, details, isRevertible } = await previewRange(context, args, range);
+  const keys = countKeys(plan.changes);
+  const json = { keys, deleted: 0, revision: plan.revision, revertible: isRevertible };
+  return { lines: [`Without --dry-run, this ${text}.`, ...details], json, exit: keys > 0 ? 0 : 3 };
+}
+
+/** A script reads no more than the deletion needs. A user of etcd may even be allowed to delete keys, but not to read them. */
+async function planUnseen(context: CommandContext, args: Args, range: KeyRange): Promise<Plan> {
+  const [kv, options, { inBatches }] = [requireTransactionalStore(context), callOptions(context, args), args.flags];
+  try {
+    if (context.isInteractive) return await planRangeDelete(kv, range, { inBatches, reads: 'values' }, options);
+  } catch (error) {
+    if (!(error instanceof RpcError) || error.kind !== 'FORBIDDEN') throw error;
+  }
+  return planRangeDelete(kv, range, { inBatches, reads: inBatches ? 'keys' : 'nothing' }, options);
+}
+
+async function deleteRange(context: CommandContext, args: Args, range: KeyRange, plan: Plan): Promise<CommandResult> {
+  const [started, options] = [performance.now(), callOptions(context, args)];
+  const outcome = await execute(context.driver.kv, plan, options);
+  const advice = await adviseRevert(context, outcome, [selectionAround(range)], options);
+  if (outcome.stop !== null) {
+    const failed = await reportStop(context, args, outcome, outcome.stop);
+    return { ...failed, lines: [...failed.lines, ...advice], ...journalUpdateOf(outcome) };
+  }
+  const [deleted, revision] = [countDone(outcome), lastRevisionOf(outcome)];
   return {
-    written,
-    lines: [`(integer) ${deleted}`],
+    ...journalUpdateOf(outcome),
+    lines:
+      context.isInteractive && deleted > 0
+        ? [describeProgress(outcome), ...describeRemarks(outcome), ...advice]
+        : [`(integer) ${deleted}`],
     raw: `${deleted}\n`,
     json: { deleted, revision },
     exit: deleted > 0 ? 0 : 3,
@@ -144,38 +168,25 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange)
   };
 }
 
-function explainTooManyKeys(error: unknown): never {
-  if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE') throw error;
-  throw new UsageError(
+async function reportStop(context: CommandContext, args: Args, outcome: Outcome, stop: Stop): Promise<CommandResult> {
+  const { prefix, from, to, all, inBatches } = args.flags;
+  const { error = new RpcError('NO_QUORUM', { detail: stop.problem }) } = stop;
+  if (!inBatches && error instanceof RpcError && error.kind === 'TOO_LARGE') throw tooManyKeys();
+  const failed = commandResultFromError(error, true, await diagnoseFailure(stop.error, context));
+  const deleted = countDone(outcome);
+  if (deleted === 0 && stop.type !== 'unknown' && stop.error !== undefined) return failed;
+  const next = `To finish: ${formatCommand(context, 'del', [], { prefix, from, to, all, 'in-batches': inBatches })}`;
+  const progress = outcome.plan.revision === 0 ? failed.lines.slice(0, 1) : [describeProgress(outcome)];
+  return { lines: [...progress, next], json: { error: { ...failureOf(failed), next }, deleted }, exit: failed.exit };
+}
+
+const tooManyKeys = (): UsageError =>
+  new UsageError(
     `the range has more than ${formatWithCommas(LIMITS.changesPerRevision)} keys, which is the limit for one revision`,
     {
       next: 'add --in-batches; other clients may then see the range partly deleted',
     },
   );
-}
-
-async function deleteInBatches(
-  store: KvClient,
-  range: KeyRange,
-  options: CallOptions,
-  deletePart: DeletePart,
-): Promise<{ readonly deleted: number; readonly revision: number }> {
-  const { end, ...bounds } = toKeyBounds(range);
-  let { start } = bounds;
-  let deleted = 0;
-  for (;;) {
-    let last: string | null = null;
-    let revision = 0;
-    for await (const page of readRangePages(store, { start, end, keysOnly: true, limit: BATCH_KEYS }, options)) {
-      last = page.kvs.at(-1)?.key ?? last;
-      revision = page.revision;
-    }
-    if (last === null) return { deleted, revision };
-    const next = smallestKeyAfter(last);
-    deleted += (await deletePart({ start, end: next })).deleted;
-    start = next;
-  }
-}
 
 function elapsedSince(started: number): string {
   return formatElapsedTime(performance.now() - started);

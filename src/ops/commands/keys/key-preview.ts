@@ -6,8 +6,14 @@ import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { CallOptions } from '../../../client/kv-client.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
+import type { KeyValue } from '../../../store/kv/commands.ts';
 import type { CommandArgs, CommandContext } from '../command.ts';
 import { type CALL_FLAGS, callOptions } from '../common-args.ts';
+import { commonPrefixOf, warnOfLoss } from './change/advice.ts';
+import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
+import type { KeySelection } from './change/selection.ts';
+import { describeLeases } from './change/wording.ts';
+import { requireTransactionalStore } from './transactional-store.ts';
 
 /** Maximum length of a value in a preview, in UTF-16 units. A longer value is cut. */
 const MAX_VALUE_UNITS = 64;
@@ -34,12 +40,37 @@ export async function previewKeyChange(context: CommandContext, args: CommandArg
   }
 }
 
-export async function previewRangeDelete({ driver }: CommandContext, range: KeyRange, options: CallOptions): Promise<string> {
-  const { count, kvs } = await driver.kv.range({ ...range, keysOnly: true, limit: 3 }, options);
-  return `deletes ${describeKeys(
-    count,
-    kvs.map(({ key }) => key),
-  )}`;
+export const describeVersion = ({ value, modRevision }: KeyValue): string =>
+  `${shorten(value)}, as written at rev ${modRevision}`;
+
+/** A prefix that all keys of the range have. */
+export const selectionAround = ({ prefix, start = '', end }: KeyRange): KeySelection => ({
+  name: prefix ?? commonPrefixOf([start, end ?? '']),
+  isPrefix: true,
+});
+
+export async function previewRangeDelete(
+  context: CommandContext,
+  ranges: readonly KeyRange[],
+  inBatches: boolean,
+  options: CallOptions,
+): Promise<{ readonly plan: Plan; readonly text: string; readonly details: readonly string[]; readonly isRevertible: boolean }> {
+  const kv = requireTransactionalStore(context);
+  const texts: string[] = [];
+  let plan: Plan = { verb: 'delete', changes: [], revision: 0 };
+  for (const range of ranges) {
+    const { changes, revision } = await planRangeDelete(kv, range, { inBatches, reads: 'values' }, options);
+    const names = (await kv.range({ ...range, keysOnly: true, limit: 3 }, options)).kvs.map(({ key }) => key);
+    texts.push(`deletes ${describeKeys(countKeys(changes), names)}`);
+    plan = { ...plan, changes: [...plan.changes, ...changes], revision };
+  }
+  const loss = await warnOfLoss(context, plan.changes, ranges.map(selectionAround));
+  return {
+    plan,
+    text: texts.join(', '),
+    details: [...describeLeases(plan, plan.changes), ...loss],
+    isRevertible: loss.length === 0,
+  };
 }
 
 /** `120 keys ("a", "b", "c", ...)` */

@@ -26,6 +26,7 @@ import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
 import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-commands.ts';
+import { REVERT_COMMAND } from './revert-command.ts';
 import { SEARCH_COMMAND } from './search-command.ts';
 import { TRANSACTION_COMMAND } from './transaction-command.ts';
 import { leaseFlag, parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
@@ -226,6 +227,7 @@ export const KEY_VALUE_COMMAND_SPECS: readonly CommandSpec[] = [
   KEYS_COMMAND,
   SEARCH_COMMAND,
   ...COPY_COMMANDS,
+  REVERT_COMMAND,
   PREFIX_USAGE_COMMAND,
   cas,
   TRANSACTION_COMMAND,

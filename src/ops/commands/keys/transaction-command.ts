@@ -4,8 +4,9 @@ import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
-import { type CommandResult, defineCommand, type WrittenKeys } from '../command.ts';
+import { type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import type { WrittenKeys } from './change/batch.ts';
 import { describeKeys, previewRangeDelete } from './key-preview.ts';
 import { formatRangeLines } from './range-commands.ts';
 import { parseTransactionStatements } from './transaction-text.ts';
@@ -32,14 +33,13 @@ export const TRANSACTION_COMMAND = defineCommand({
     `txn 'version(lock) = 0' then 'put lock ann' else 'get lock'`,
     `txn 'value(stock) = 3' 'mod(order) < 1287' then 'put stock 2' 'del order'`,
   ],
-  effect: ({ rest }) => (deletedRanges(rest).length > 0 ? 'irreversible' : 'changes'),
-  preview: async (context, args) => {
-    requireTransactionalStore(context);
-    const texts = await Promise.all(
-      deletedRanges(args.rest).map((range) => previewRangeDelete(context, range, callOptions(context, args))),
-    );
+  effect: 'changes',
+  review: async (context, args) => {
+    const ranges = deletedRanges(args.rest);
+    const preview = ranges.length === 0 ? null : await previewRangeDelete(context, ranges, false, callOptions(context, args));
     const singles = context.driver.confirmsChanges ? describeSingleChanges(args.rest) : [];
-    return [...texts, ...singles].join(', ') || null;
+    const text = [...(preview === null ? [] : [preview.text]), ...singles].join(', ') || null;
+    return { text, details: preview?.details ?? [], isRisky: preview !== null };
   },
   run: async (context, args) => {
     const started = performance.now();

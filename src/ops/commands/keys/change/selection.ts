@@ -1,0 +1,115 @@
+/** Reads the keys that a change applies to. */
+
+import { textToBytes } from '../../../../base/byte-text.ts';
+import { RpcError } from '../../../../base/errors.ts';
+import { LIMITS } from '../../../../base/limits.ts';
+import type { KvClient, ReadOptions } from '../../../../client/kv-client.ts';
+import { readRangePages } from '../../../../client/range-pages.ts';
+import type { KeyRange } from '../../../../client/transaction.ts';
+import type { KeyValue } from '../../../../store/kv/commands.ts';
+import { compareKeys, singleKeyRange, smallestKeyAfter } from '../../../../store/kv/key-order.ts';
+import { parseKeySearch } from '../key-search.ts';
+
+/** One key, or with `isPrefix` all keys that begin with `name`. */
+export interface KeySelection {
+  readonly name: string;
+  readonly isPrefix: boolean;
+  /** Selects only the keys that match this search. */
+  readonly search?: string;
+  /** Keys that are left out. */
+  readonly except?: readonly string[];
+  /** The user has seen no change to these keys after this revision. */
+  readonly seenRevision?: number;
+}
+
+export const rangeOf = ({ name, isPrefix }: KeySelection): KeyRange => (isPrefix ? { prefix: name } : singleKeyRange(name));
+
+export const isCompacted = (error: unknown): boolean => error instanceof RpcError && error.kind === 'COMPACTED';
+
+/** A key of etcd may be any bytes, which its text form does not keep in order. */
+const compareBytes = (a: string, b: string): number =>
+  a.isWellFormed() && b.isWellFormed() ? compareKeys(a, b) : Buffer.compare(textToBytes(a), textToBytes(b));
+
+/** Calls `visit` once for each key, with the outermost selection that has it. Resolves with the revision of all these reads. */
+export async function visitSelection(
+  kv: KvClient,
+  selections: readonly KeySelection[],
+  options: ReadOptions,
+  visit: (kv: KeyValue, from: KeySelection) => void,
+): Promise<number> {
+  const visited = new Set<string>();
+  let reading = options;
+  for (const from of selections.toSorted((a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix))) {
+    const { match, prefix } = parseKeySearch(from.search ?? '');
+    const range = from.isPrefix && prefix.startsWith(from.name) ? { prefix } : rangeOf(from);
+    for await (const page of readRangePages(kv, range, reading)) {
+      reading = { ...options, revision: page.revision };
+      for (const each of page.kvs) {
+        if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key)) continue;
+        visited.add(each.key);
+        visit(each, from);
+      }
+    }
+  }
+  return reading.revision ?? 0;
+}
+
+/** Reads those of `keys` that exist. Neighbours share a request, and the gaps between them are skipped. */
+export async function readKeys(
+  kv: KvClient,
+  keys: readonly string[],
+  options: ReadOptions,
+  keep: 'keys' | ((kv: KeyValue) => void),
+): Promise<ReadonlyMap<string, KeyValue>> {
+  const found = new Map<string, KeyValue>();
+  // A store is empty at revision 0, but etcd would answer with its newest keys.
+  if (options.revision === 0) return found;
+  const wanted = new Set(keys);
+  const read = async (names: readonly string[]): Promise<void> => {
+    const [start, last] = [names[0], names.at(-1)];
+    if (start === undefined || last === undefined) return;
+    const query = { start, end: smallestKeyAfter(last), limit: names.length, keysOnly: keep === 'keys' };
+    const page = await kv.range(query, options).catch((error: unknown) => {
+      // A user of etcd may be allowed to read two keys, but not those between them.
+      if (names.length > 1 && error instanceof RpcError && error.kind === 'FORBIDDEN') return null;
+      throw error;
+    });
+    if (page === null) return read(names.slice(0, names.length >> 1)).then(() => read(names.slice(names.length >> 1)));
+    for (const each of page.kvs.filter(({ key }) => wanted.has(key))) {
+      if (keep !== 'keys') keep(each);
+      found.set(each.key, each);
+    }
+    const reached = page.kvs.at(-1)?.key ?? last;
+    return page.more ? read(names.filter((name) => compareBytes(name, reached) > 0)) : undefined;
+  };
+  const sorted = [...wanted].sort(compareBytes);
+  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) await read(sorted.slice(at, at + LIMITS.rangeRows));
+  return found;
+}
+
+/** The keys that differ between two revisions, each with its `modRevision` at the later one, or 0 if it is deleted there. */
+export async function listChangedKeys(
+  kv: KvClient,
+  selections: readonly KeySelection[],
+  [earlier, later]: readonly [number, number],
+  options: ReadOptions,
+): Promise<ReadonlyMap<string, number>> {
+  const changed = new Map<string, number>();
+  for (const selection of selections) {
+    const range = { ...rangeOf(selection), keysOnly: true };
+    let start = selection.name;
+    for await (const { kvs, more } of readRangePages(kv, range, { ...options, revision: earlier })) {
+      const missing = new Set(kvs.map(({ key }) => key));
+      const end = smallestKeyAfter(kvs.at(-1)?.key ?? '');
+      for await (const page of readRangePages(kv, { ...range, start, ...(more && { end }) }, { ...options, revision: later })) {
+        for (const { key, modRevision } of page.kvs) {
+          missing.delete(key);
+          if (modRevision > earlier) changed.set(key, modRevision);
+        }
+      }
+      for (const key of missing) changed.set(key, 0);
+      start = end;
+    }
+  }
+  return changed;
+}

@@ -1,0 +1,190 @@
+/** The `revert` command: brings keys back to a revision, or takes back the last change of a shell or console. */
+
+import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { UsageError } from '../../../base/usage-error.ts';
+import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import { CALL_FLAGS, callOptions } from '../common-args.ts';
+import { flag } from '../flag.ts';
+import { adviseRevert, EXIT_CODES, formatRevert, warnOfLoss } from './change/advice.ts';
+import {
+  countDone,
+  execute,
+  hasRevision,
+  isRefused,
+  journalUpdateOf,
+  type Outcome,
+  type Run,
+  revertsOf,
+  startRun,
+} from './change/executor.ts';
+import { countKeys, type Plan } from './change/plan.ts';
+import { type LastChange, planLastRevert, planRevertTo, planWrites } from './change/revert-plan.ts';
+import type { KeySelection } from './change/selection.ts';
+import {
+  describeKept,
+  describeLeases,
+  describePassed,
+  describeProgress,
+  describeRemarks,
+  describeReverts,
+  hasEndedLeases,
+  REVERT_PHRASES,
+  revertEffectOf,
+} from './change/wording.ts';
+import { prefixFromGlobPattern } from './key-pattern.ts';
+import { describeVersion } from './key-preview.ts';
+import { requireTransactionalStore } from './transactional-store.ts';
+
+const FLAGS = {
+  prefix: { ...flag.list('all keys that begin with this; may be repeated', 'key'), kind: 'key' as const },
+  all: flag.switch('all keys of the store'),
+  to: flag.integer('the revision to return to; for one key, the default is the one before its last change', 1),
+  until: flag.integer('leave keys that were changed after this revision as they are', 1),
+  noLease: flag.switch('restore a key whose lease has ended, without a lease'),
+  dryRun: flag.switch('only list what would happen to each key'),
+  ...CALL_FLAGS,
+};
+type Args = CommandArgs<typeof FLAGS>;
+
+type Revert = LastChange | { readonly plan: Plan; readonly scope: readonly KeySelection[]; readonly to: number };
+
+export const REVERT_COMMAND = defineCommand({
+  name: 'revert',
+  group: 'keys and values',
+  summary: 'Restore keys as they were at a revision, or undo the last change; exit code 3 when some cannot return.',
+  params: [
+    {
+      name: 'key',
+      kind: 'key',
+      summary: 'the keys; without any, the last change of this shell or console',
+      required: false,
+      rest: true,
+    },
+  ],
+  flags: FLAGS,
+  examples: ['revert', 'revert user:42', 'revert --prefix session: --to 1200 --dry-run'],
+  argvExamples: ['revert user:42', 'revert --prefix session: --to 1200 --dry-run'],
+  effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
+  review: async (context, args) => {
+    const revert = await readRevert(context, args);
+    const count = countKeys(revert.plan.changes);
+    return {
+      text: count === 0 ? null : `reverts ${formatCountWithNoun(count, 'key')}`,
+      details: await describeRevert(context, revert),
+      isRisky: true,
+      run: () => runRevert(context, args, revert),
+    };
+  },
+  run: async (context, args) => runRevert(context, args, await readRevert(context, args)),
+});
+
+function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly KeySelection[] {
+  const scope = [...rest.map((name) => ({ name, isPrefix: false })), ...prefix.map((name) => ({ name, isPrefix: true }))];
+  // A script with an empty variable would revert every key.
+  if (scope.some(({ name }) => name === ''))
+    throw new UsageError('a key or prefix is empty', { next: 'for all keys, write --all' });
+  if (all && scope.length > 0) throw new UsageError('--all cannot be combined with a key or a prefix');
+  if (until !== null && (to === null || until <= to)) throw new UsageError('--until needs --to with an earlier revision');
+  return all ? [{ name: '', isPrefix: true }] : scope;
+}
+
+async function readRevert(context: CommandContext, args: Args): Promise<Revert> {
+  const [kv, options, scope] = [requireTransactionalStore(context), callOptions(context, args), scopeOf(args)];
+  const { to, until, noLease: dropsLeases } = args.flags;
+  const [first] = scope;
+  if (first === undefined) {
+    const next = 'write revert KEY, or revert --prefix P --to REVISION';
+    if (to !== null || context.journal === undefined) throw new UsageError('revert needs a key or a prefix', { next });
+    const last = await planLastRevert(kv, context.journal, dropsLeases, options);
+    if (last === null) throw new UsageError('there is no change from this shell or console to take back', { next });
+    return last;
+  }
+  if (to !== null) return { plan: await planRevertTo(kv, { selections: scope, to, until, dropsLeases }, options), scope, to };
+  if (first.isPrefix || scope.length > 1)
+    throw new UsageError('several keys need --to REVISION', {
+      next: 'history KEY lists the revisions of a key, even a deleted one',
+    });
+  const [newest] = (await kv.history(first.name, { limit: 1 }, options)).versions;
+  if (newest === undefined) {
+    const prefix = prefixFromGlobPattern(first.name);
+    const next = prefix
+      ? `write revert --prefix ${quoteWordIfNeeded(prefix)} --to REVISION`
+      : 'check the name, or add --to REVISION';
+    throw new UsageError(`the recent history has no change to ${quoteConsoleShellWord(first.name)}`, { next });
+  }
+  const { revision, type } = newest;
+  const before = revision === 1 ? null : (await kv.get(first.name, { ...options, revision: revision - 1 })).kv;
+  const write = { key: first.name, revision, expected: type === 'put' ? revision : 0, before };
+  return { plan: await planWrites(kv, [write], dropsLeases, options), scope, to: revision - 1 };
+}
+
+const LEASE_HINT = 'With --no-lease, a key whose lease has ended comes back without one.';
+
+async function describeRevert(context: CommandContext, revert: Revert): Promise<readonly string[]> {
+  const { plan } = revert;
+  const [only, second] = revertsOf(plan.changes);
+  const value = only?.before && second === undefined ? [`It will hold ${describeVersion(only.before)}.`] : [];
+  const effects = [...describeReverts(plan), ...value, ...describeKept(startRun(plan)), ...describeLeases(plan, plan.changes)];
+  return [
+    ...('entry' in revert
+      ? [...describePassed(revert.passed), `The last change was: ${revert.entry.label}`]
+      : [`Back to revision ${revert.to}:`]),
+    ...(effects.length === 0 ? ['No key differs.'] : effects).map((line) => `  ${line}`),
+    ...(hasEndedLeases(plan) ? [LEASE_HINT] : []),
+    ...('scope' in revert ? await warnOfLoss(context, plan.changes, revert.scope) : []),
+  ];
+}
+
+function resultOf(run: Run, lines: readonly string[], more: object = {}): CommandResult {
+  const { plan, applied, pending, kept, stop } = run;
+  const isComplete = stop === null && kept.length === 0 && !plan.hasLostKeys;
+  const json = {
+    keys: countKeys(plan.changes),
+    done: countDone(run),
+    transactions: applied.length + pending.length,
+    revision: applied.at(-1)?.revision ?? null,
+    kept,
+    complete: isComplete,
+    ...(stop !== null && { problem: stop.problem, unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0 }),
+    ...more,
+  };
+  return { lines, json, exit: isComplete ? 0 : EXIT_CODES[stop?.type ?? 'conflict'] };
+}
+
+async function runRevert(context: CommandContext, args: Args, revert: Revert): Promise<CommandResult> {
+  const [{ plan }, options] = [revert, callOptions(context, args)];
+  if (args.flags.dryRun) {
+    const changes = revertsOf(plan.changes).map((write) => ({ key: write.key, action: revertEffectOf(write) }));
+    const rows = [...changes, ...(plan.kept ?? []).map(({ key, reason }) => ({ key, action: reason }))].map(
+      ({ key, action }) => `${quoteWordIfNeeded(key)}  ${REVERT_PHRASES[action][0]}`,
+    );
+    return resultOf(startRun(plan), [...rows, ...(await describeRevert(context, revert))], { changes });
+  }
+  const outcome = await execute(context.driver.kv, plan, options);
+  const isAsBefore = outcome.stop === null && countDone(outcome) === 0 && outcome.kept.length === 0 && !plan.hasLostKeys;
+  const lines = [
+    `${describeProgress(outcome)}${isAsBefore ? ' The keys are already as they were.' : ''}`,
+    ...describeRemarks(outcome),
+    ...(await adviseNext(context, args, revert, outcome)),
+  ];
+  return { ...resultOf(outcome, lines), ...journalUpdateOf(outcome, 'entry' in revert ? revert.entry : undefined) };
+}
+
+async function adviseNext(context: CommandContext, args: Args, revert: Revert, outcome: Outcome): Promise<readonly string[]> {
+  const [{ plan }, options, lease] = [revert, callOptions(context, args), { 'no-lease': args.flags.noLease }];
+  if (isRefused(outcome)) {
+    const hasEarlier = 'entry' in revert && context.journal?.some((each) => each.id < revert.entry.id && !each.isRefused);
+    return [
+      ...(hasEndedLeases(plan) ? [LEASE_HINT] : []),
+      ...(hasEarlier ? ['The next revert tries this change again, and otherwise takes the one before it.'] : []),
+    ];
+  }
+  if ('entry' in revert) return outcome.stop === null ? [] : [`To finish: ${formatRevert(context, [], lease)}`];
+  const { scope, to } = revert;
+  if (outcome.stop === null) return adviseRevert(context, outcome, scope, options);
+  const isReadable = await hasRevision(context.driver.kv, plan, to, options);
+  if (isReadable === false) return [`It cannot be finished, because revision ${to} is compacted.`];
+  const condition = isReadable && outcome.stop.type !== 'unknown' ? '' : `, if the history still has revision ${to}`;
+  return [`To finish${condition}: ${formatRevert(context, scope, { to, until: plan.revision, ...lease })}`];
+}
