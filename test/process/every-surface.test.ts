@@ -51,6 +51,7 @@ const TABLE: readonly (readonly [string, number, string])[] = [
   ['watch x --rev 2 --previous --limit 2', 0, 'older'],
   ['watch --prefix a/ --rev 1 --limit 2', 0, '二'],
   ['del --prefix a/', 0, '"deleted":2'],
+  ['revert --prefix a/ --to 4 --dry-run', 0, '"action":"restore"'],
   ['compact 3', 0, '3'],
   ['get x --rev 1', 1, 'COMPACTED'],
   ['watch x --rev 1', 1, 'COMPACTED'],
@@ -71,6 +72,7 @@ const TABLE: readonly (readonly [string, number, string])[] = [
   ['lease ttl {lease}', 3, 'LEASE_NOT_FOUND'],
   ['lock job', 0, '"token"'],
   ['locks', 0, '[]'],
+  ['revert a/1', 0, '"done":1'],
 ];
 
 /** Times, and what depends on the number of sessions that a surface opens. */

@@ -121,6 +121,7 @@ const ONE_NODE: Scene = {
     { lines: /^rename /, before: 'raftkv-tui del user:142 && raftkv-tui del --prefix production/' },
     { lines: /^del user/, beforeEach: 'raftkv-tui put user:42 ann' },
     { lines: /^del /, before: 'raftkv-tui put session:8 bo' },
+    { lines: /^revert / },
     { lines: /^(cas|txn) /, beforeEach: 'raftkv-tui del lock' },
     {
       lines: /^lock |^claim scheduler http/,

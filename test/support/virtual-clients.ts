@@ -3,27 +3,38 @@ import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import { SimCluster, type SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+
+type ReplicaSettings = NonNullable<SimClusterOptions['replicaSettings']>;
 
 const LONGEST_TEST_MS = 120_000;
 
 /** A simulated node and its clients. Their calls make progress only inside `VirtualClients.run`. */
 export class VirtualClients {
   readonly #random = createSeededRandom(1);
-  readonly #cluster = new SimCluster({
-    random: this.#random.fork('cluster'),
-    nodes: 1,
-    latencyMs: [0.2, 1],
-    syncMs: [0.2, 1],
-    segmentBytes: 262_144,
-    valuesRepeat: true,
-    note: () => {},
-  });
-  readonly #machine = new ClientMachine(this.#cluster, 'client', this.#random.fork('client'));
+  readonly #cluster: SimCluster;
+  readonly #machine: ClientMachine;
+
+  constructor(replicaSettings: ReplicaSettings) {
+    this.#cluster = new SimCluster({
+      replicaSettings,
+      random: this.#random.fork('cluster'),
+      nodes: 1,
+      latencyMs: [0.2, 1],
+      syncMs: [0.2, 1],
+      segmentBytes: 262_144,
+      valuesRepeat: true,
+      note: () => {},
+    });
+    this.#machine = new ClientMachine(this.#cluster, 'client', this.#random.fork('client'));
+  }
 
   /** Lets virtual time pass until `test` has ended. */
-  static async run(test: (kv: ClusterClient, world: VirtualClients) => Promise<void>): Promise<void> {
-    const world = new VirtualClients();
+  static async run(
+    test: (kv: ClusterClient, world: VirtualClients) => Promise<void>,
+    settings: ReplicaSettings = {},
+  ): Promise<void> {
+    const world = new VirtualClients(settings);
     const cluster = world.#cluster;
     const kv = world.connect();
     let hasEnded = false;

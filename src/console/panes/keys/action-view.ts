@@ -42,6 +42,7 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
       .map((line) => textRow(` ${line}`, style));
   if (stage !== 'review') return rows(run.stop === null ? 'warn' : 'bad', ...notes);
   const [overwrites, unseen, transactions] = [countOverwrites(action), unseenChangesOf(action).length, run.pending.length];
+  const hasSeveral = countKeys(run.plan.changes) + run.kept.length > 1;
   return [
     ...rows('warn', ...notes, ...describePassed(undo?.passed ?? [])),
     ...rows(
@@ -50,10 +51,10 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
       unseen > 0 && `${formatCountWithNoun(unseen, 'key')} changed after being listed or marked. O continues anyway.`,
       overwrites > 0 && `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`,
     ),
-    ...rows('bold', ...(countKeys(run.plan.changes) > 1 ? describeReverts(run.plan) : [])),
+    ...rows('bold', ...(hasSeveral ? describeReverts(run.plan) : [])),
     ...rows(
       'warn',
-      ...describeKept(run),
+      ...(hasSeveral || run.plan.hasLostKeys ? describeKept(run) : []),
       ...describeLeases(run.plan, run.plan.changes),
       transactions > 1 && `This takes ${formatWithCommas(transactions)} transactions, so other clients may see it half done.`,
     ),

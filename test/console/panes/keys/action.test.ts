@@ -10,6 +10,7 @@ import { UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
 import { listRows } from '../../../../src/console/panes/keys/list-view.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
+import { driverWithHistory } from '../../../support/driver-with-history.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { connect, type Network } from '../../../support/one-node-client.ts';
 
@@ -55,10 +56,12 @@ it('touches no key that was changed after the preview, or after the change to un
   await session.press('k', 'x');
   await kv.put('a/2', 'newer');
   expect(await session.press('enter')).toContain('Nothing was changed. Reason: "a/2" was changed');
-  await session.press('escape', 'x', 'enter');
+  expect(await stored()).toHaveProperty('a/1');
+  await session.press('O');
   await kv.put('a/1', 'theirs');
-  expect(await session.press('U')).toContain('"a/1" was changed since');
-  expect(await stored()).toEqual({ 'a/1': 'theirs', b: 'three' });
+  expect(await session.press('U')).toContain('because it was written since: a/1');
+  await session.press('enter');
+  expect(await stored()).toEqual({ 'a/1': 'theirs', 'a/2': 'newer', b: 'three' });
 });
 
 it.each([
@@ -85,9 +88,9 @@ it('says that the results of a search are older than the store', async () => {
 
 const MANY = Object.fromEntries(Array.from({ length: 130 }, (_, i) => [`a/${100 + i}`, 'v']));
 
-it('starts no undo of several transactions if a key was changed during the preview', async () => {
+it('starts no rename of several transactions if a key was changed during the preview', async () => {
   const { kv, session, stored } = await inKeys(MANY);
-  await session.press('R', 'ctrl-u', 'b', 'enter', 'enter', 'U');
+  await session.press('R', 'ctrl-u', 'b', 'enter');
   await kv.put('b/229', 'theirs');
   const before = await stored();
   expect(await session.press('enter')).toContain('Nothing was changed. Reason: "b/229"');
@@ -97,7 +100,7 @@ it('starts no undo of several transactions if a key was changed during the previ
 it.each([
   ['b/229', {}],
   ['a/229', { 'b/229': 'v' }],
-])('continues an undo that a write to %s stopped halfway, and loses no value', async (key, kept) => {
+])('continues an undo past a write to %s, and loses no value', async (key, kept) => {
   let interfere: (() => Promise<unknown>) | null = null;
   const { kv, session, stored } = await inKeys(MANY, {}, async (serve, params) => {
     const write = JSON.stringify(params['success'] ?? '').includes('a/100') ? interfere : null;
@@ -106,9 +109,7 @@ it.each([
   });
   await session.press('R', 'ctrl-u', 'b', 'enter', 'enter', 'U');
   interfere = () => kv.put(key, 'theirs');
-  expect(await session.press('enter')).toMatch(/Undone in part: rename 130 keys(.|\n)*continues/);
-  expect(await session.press('escape', 'U')).toContain(`"${key}"`);
-  expect(await session.press('enter')).toContain('Undone: rename 130 keys, except');
+  expect(await session.press('enter')).toContain(`written since: ${key}`);
   expect(await stored()).toEqual({ ...MANY, [key]: 'theirs', ...kept });
   expect(await session.press('U')).toContain('no change');
 });
@@ -121,14 +122,64 @@ it('overwrites only at its own key', async () => {
   expect(await stored()).toEqual({ ...START, b: 'one' });
 });
 
-it('announces several transactions, says how far it got, and undoes that part', async () => {
-  const start = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`a/${100 + i}`, 'v']));
-  const { kv, session, stored } = await inKeys(start);
-  expect(await session.press('x')).toContain('it takes 2');
-  await kv.put('a/299', 'v');
-  expect(await session.press('enter')).toContain('Deleted 128 of 200 keys, up to "a/227".');
-  await session.press('escape', 'U', 'enter');
-  expect(await stored()).toEqual(start);
+it.each([
+  ['undoes that part', ['U', 'enter'], MANY],
+  ['finishes it', ['enter', 'O'], Object.fromEntries(Object.keys(MANY).map((key) => [key.replace('/', '/x/'), 'v']))],
+])('announces several transactions, says how far it got, and %s', async (_, keys, expected) => {
+  let interferences = 1;
+  const { kv, session, stored } = await inKeys(MANY, {}, async (serve, params) => {
+    if ('success' in params && interferences-- > 0) await kv.put('a/229', 'v');
+    return serve();
+  });
+  expect(await session.press('R', 'x', 'enter')).toContain('takes 3 transactions');
+  expect(await session.press('enter')).toContain('Renamed 128 of 130 keys, up to "a/227".');
+  await session.press(...keys);
+  expect(await stored()).toEqual(expected);
+});
+
+it('mentions a key that was created during the preview of a rename', async () => {
+  const { kv, session } = await inKeys();
+  await session.press('k', 'R', 'ctrl-u', 'c', 'enter');
+  await kv.put('a/3', 'late');
+  expect(await session.press('enter')).toContain('created meanwhile, and is not included: a/3');
+});
+
+it('takes all matches of a search, except for one that is unmarked', async () => {
+  const { session, stored } = await inKeys({ ...START, c: 'ten' });
+  expect(await session.press('/', 't', 'enter', 'x')).toContain('This takes 1 of 3 matches');
+  await session.press('escape', 'a', 'j', 'space', 'x', 'enter');
+  expect(await stored()).toEqual({ 'a/1': 'one', b: 'three' });
+});
+
+it('names the lease of a copy, and can leave it out', async () => {
+  const { kv, session } = await inKeys();
+  const { id } = await kv.grantLease(600_000);
+  await kv.put('a/1', 'v', { lease: id });
+  expect(await session.press('c', 'x', 'enter')).toContain(`1 copy will expire with lease ${id}`);
+  await session.press('L', 'O');
+  await kv.revokeLease(id);
+  expect((await kv.get('a/1x')).kv?.value).toBe('v');
+});
+
+it('applies the revert that the prompt has shown, and not a newer plan', async () => {
+  const { kv, session, stored } = await inKeys();
+  await kv.delete('a/1');
+  expect(await session.press(':', 'revert --all --to 3', 'enter')).toContain('1 key comes back: a/1');
+  await kv.put('b', 'theirs');
+  await session.press('y');
+  expect(await stored()).toEqual({ ...START, b: 'theirs' });
+});
+
+it('warns of a delete that the history cannot hold, and exports its keys first', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'raftkv-keys-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const { kv, stored } = await inKeys(MANY);
+  const session = new ConsoleSession({}, driverWithHistory(kv, 100));
+  expect(await session.press('4', 'x', 'enter')).toContain('cannot be undone: it makes 130 changes');
+  await session.press('X', 'ctrl-u', join(dir, 'a.json'), 'enter');
+  await expect.poll(() => session.text, { timeout: 20_000 }).toContain('Exported 130 keys');
+  expect(await session.press('O')).not.toContain('undoes it');
+  expect([await stored(), JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))]).toEqual([{}, MANY]);
 });
 
 it('only exports in a read-only console, and replaces no file', async () => {
@@ -168,7 +219,7 @@ it('goes past a change whose lease has expired', async () => {
   await kv.put('leased', 'v', { lease: id });
   await session.press('e', '!', 'enter', ':', 'del leased', 'enter');
   await kv.revokeLease(id);
-  expect(await session.press('U')).toContain('the lease of "leased" has expired');
+  expect(await session.press('U')).toContain('its lease has ended');
   await session.press('escape', 'U', 'enter');
   expect(await stored()).toEqual(START);
 });

@@ -41,8 +41,8 @@ it.each([[['o']], [['/', 'u']]])('stops %j at Esc, and keeps what it has found',
   expect(keyList.get(session.state).rows).toHaveLength(1_000);
 });
 
-it('warns that a folder has more matches than an action includes', async () => {
+it('acts on all matches in a folder, even those that are not listed', async () => {
   const session = new ConsoleSession();
   for (let i = 0; i < 1_001; i += 1) session.store.put({ key: `a/${i}`, value: 'v' });
-  expect(await session.press('4', '/', 'v', 'enter', 'k', 'x')).toMatch(/DELETE 1,000 keys(.|\n)*not listed all of its matches/);
+  expect(await session.press('4', '/', 'v', 'enter', 'k', 'x')).toMatch(/DELETE 1,001 keys/);
 });

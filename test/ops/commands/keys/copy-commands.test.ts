@@ -17,12 +17,13 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
     ['rename a/101 one', 3, 'would replace 1 key'],
     ['rename a/101 one --overwrite', 0, 'Renamed'],
     ['rename a/101 two', 3, 'no such key'],
+    ['mv one folder/ --dry-run', 0, 'name it "folder/one"'],
     ['rename one one', 2, 'both an old and a new name'],
     ['rename a/ b/ --prefix', 2, '--in-batches'],
     ['rename a/ b/ --prefix --in-batches', 0, 'Renamed 69 keys.'],
   ] as const) {
     const result = await runShellLine(line, context);
-    expect([result.exit, result.lines.join()], line).toEqual([exit, expect.stringContaining(text)]);
+    expect([result.exit, [...result.lines, result.notice].join()], line).toEqual([exit, expect.stringContaining(text)]);
   }
   expect((await kv.range({ prefix: 'a/' })).count).toBe(0);
   expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([0xff, 101, 0xff, 169]);
@@ -34,7 +35,7 @@ it('says how to finish a rename that was interrupted', async () => {
   const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: interrupt.signal };
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, 'v');
   const line = 'rename a/ b/ --prefix --in-batches';
-  expect((await runShellLine(line, context)).lines.join()).toContain('run the same command again');
+  expect((await runShellLine(line, context)).lines.join()).toContain(`To finish: ${line} --resume 70`);
   expect((await runShellLine(line, { ...context, signal: new AbortController().signal })).exit).toBe(0);
   expect((await kv.range({ prefix: 'b/' })).count).toBe(70);
 });
