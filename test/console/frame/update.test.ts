@@ -230,7 +230,7 @@ describe('faults from keys', () => {
     expect(press(consoleState(), ['H']).effects).toEqual([
       expect.objectContaining({ line: 'heal', action: { type: 'heal', fault: null } }),
     ]);
-    expect(press(healthy(), ['u']).state.flash?.text).toBe('No active faults.');
+    expect(press(healthy(), ['u']).state.flash?.text).toMatch(/^No active faults.*:revert/);
   });
 
   it('cuts the link under the cursor in one direction and heals it with the same key', () => {

@@ -4,7 +4,7 @@ import type { Run } from '../../../ops/commands/keys/change/executor.ts';
 import type { Batch } from '../../../ops/commands/keys/change/plan.ts';
 import type { LastChange } from '../../../ops/commands/keys/change/revert-plan.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
-import { hasEndedLeases } from '../../../ops/commands/keys/change/wording.ts';
+import { hasExpiredLeases } from '../../../ops/commands/keys/change/wording.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
 
 export interface KeyAction {
@@ -59,4 +59,4 @@ export const needsOverride = (action: KeyAction): boolean =>
   action.revertProblem !== null || countOverwrites(action) > 0 || unseenChangesOf(action).length > 0;
 
 export const canDropLeases = ({ verb, dropsLeases, run: { plan } }: KeyAction): boolean =>
-  dropsLeases || hasEndedLeases(plan) || (verb === 'copy' && plan.changes.some(({ leases }) => leases.length > 0));
+  dropsLeases || hasExpiredLeases(plan) || (verb === 'copy' && plan.changes.some(({ leases }) => leases.length > 0));

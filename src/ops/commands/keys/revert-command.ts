@@ -28,7 +28,7 @@ import {
   describeProgress,
   describeRemarks,
   describeReverts,
-  hasEndedLeases,
+  hasExpiredLeases,
   REVERT_PHRASES,
   revertEffectOf,
 } from './change/wording.ts';
@@ -41,7 +41,7 @@ const FLAGS = {
   all: flag.switch('all keys of the store'),
   to: flag.integer('the revision to return to; for one key, the default is the one before its last change', 1),
   until: flag.integer('leave keys that were changed after this revision as they are', 1),
-  noLease: flag.switch('restore a key whose lease has ended, without a lease'),
+  noLease: flag.switch('restore a key whose lease has expired, without a lease'),
   dryRun: flag.switch('only list what would happen to each key'),
   ...CALL_FLAGS,
 };
@@ -119,7 +119,7 @@ async function readRevert(context: CommandContext, args: Args): Promise<Revert> 
   return { plan: await planWrites(kv, [write], dropsLeases, options), scope, to: revision - 1 };
 }
 
-const LEASE_HINT = 'With --no-lease, a key whose lease has ended comes back without one.';
+const LEASE_HINT = 'With --no-lease, a key whose lease has expired comes back without one.';
 
 async function describeRevert(context: CommandContext, revert: Revert): Promise<readonly string[]> {
   const { plan } = revert;
@@ -131,7 +131,7 @@ async function describeRevert(context: CommandContext, revert: Revert): Promise<
       ? [...describePassed(revert.passed), `The last change was: ${revert.entry.label}`]
       : [`Back to revision ${revert.to}:`]),
     ...(effects.length === 0 ? ['No key differs.'] : effects).map((line) => `  ${line}`),
-    ...(hasEndedLeases(plan) ? [LEASE_HINT] : []),
+    ...(hasExpiredLeases(plan) ? [LEASE_HINT] : []),
     ...('scope' in revert ? await warnOfLoss(context, plan.changes, revert.scope) : []),
   ];
 }
@@ -176,7 +176,7 @@ async function adviseNext(context: CommandContext, args: Args, revert: Revert, o
   if (isRefused(outcome)) {
     const hasEarlier = 'entry' in revert && context.journal?.some((each) => each.id < revert.entry.id && !each.isRefused);
     return [
-      ...(hasEndedLeases(plan) ? [LEASE_HINT] : []),
+      ...(hasExpiredLeases(plan) ? [LEASE_HINT] : []),
       ...(hasEarlier ? ['The next revert tries this change again, and otherwise takes the one before it.'] : []),
     ];
   }

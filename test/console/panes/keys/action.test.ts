@@ -219,7 +219,7 @@ it('goes past a change whose lease has expired', async () => {
   await kv.put('leased', 'v', { lease: id });
   await session.press('e', '!', 'enter', ':', 'del leased', 'enter');
   await kv.revokeLease(id);
-  expect(await session.press('U')).toContain('its lease has ended');
+  expect(await session.press('U')).toContain('its lease has expired');
   await session.press('escape', 'U', 'enter');
   expect(await stored()).toEqual(START);
 });

@@ -13,7 +13,7 @@ import { commandResultFromError, failureOf } from '../../failure.ts';
 import { type AppliedBatch, applyBatch, findConflicts, inquiryOptions, isUnknownOutcome } from './batch.ts';
 import type { JournalEntry, JournalUpdate } from './journal.ts';
 import { type Batch, type KeptKey, type PastWrite, type Plan, splitIntoBatches, sumOf } from './plan.ts';
-import { isEndedLease, planWrites } from './revert-plan.ts';
+import { isExpiredLease, planWrites } from './revert-plan.ts';
 import { isCompacted, visitSelection } from './selection.ts';
 
 export interface Stop {
@@ -79,7 +79,7 @@ export async function advance(kv: KvClient, run: Run, options: CallOptions): Pro
       if (done !== null) return { ...run, pending, applied: [...applied, { ...done, batch }], replans: 0 };
     } catch (error) {
       if (isUnknownOutcome(error)) return stopAtError(run, 'unknown', error);
-      if (!isEndedLease(error)) throw error;
+      if (!isExpiredLease(error)) throw error;
     }
     if (plan.verb === 'revert' && run.replans < MAX_REPLANS) return await replan(kv, run, 1, options);
     return stopAtConflict(run, await findConflicts(kv, batch, options).catch(() => []));

@@ -34,7 +34,7 @@ export interface PastWrite {
 /** A key that a revert leaves as it is. `only-copy`: it holds a renamed value that cannot return to its old name. */
 export interface KeptKey {
   readonly key: string;
-  readonly reason: 'written' | 'deleted' | 'lease-ended' | 'compacted' | 'only-copy';
+  readonly reason: 'written' | 'deleted' | 'lease-expired' | 'compacted' | 'only-copy';
 }
 
 export type Step = { readonly delete: string } | { readonly put: string; readonly value: string; readonly lease?: number };
@@ -67,7 +67,7 @@ export interface Plan {
   /** The revision at which it was read; 0 if nothing was read. */
   readonly revision: number;
   readonly selections?: readonly KeySelection[];
-  /** Copies get no lease. A revert restores a key without its lease if that has ended. */
+  /** Copies get no lease. A revert restores a key without its lease if that has expired. */
   readonly dropsLeases?: boolean;
   readonly kept?: readonly KeptKey[];
   /** The writes that were taken back already. `expected` is the revision that their key has. */

@@ -124,9 +124,9 @@ export async function planWrites(
   const names = writes.map(({ key }) => key);
   const revision = names[0] === undefined ? 0 : (await kv.get(names[0], options)).revision;
   const current = await readKeys(kv, names, options, createPlanBudget());
-  const ended = await findEndedLeases(kv, writes, options);
+  const expired = await findExpiredLeases(kv, writes, options);
   const stepOf = ({ key, before }: PastWrite): Step =>
-    before ? putStep(key, before, dropsLeases && ended.has(before.lease)) : { delete: key };
+    before ? putStep(key, before, dropsLeases && expired.has(before.lease)) : { delete: key };
   const [kept, alreadyReverted, open] = [new Map<string, KeptKey['reason']>(), [] as PastWrite[], new Map<string, PastWrite>()];
   for (const write of writes) {
     const { key, before, expected } = write;
@@ -134,7 +134,7 @@ export async function planWrites(
     if (before === undefined) kept.set(key, 'compacted');
     else if (isResultOf(stepOf(write), current.get(key))) alreadyReverted.push({ ...write, expected: modRevision });
     else if (modRevision !== expected) kept.set(key, modRevision === 0 ? 'deleted' : 'written');
-    else if (!dropsLeases && ended.has(before?.lease)) kept.set(key, 'lease-ended');
+    else if (!dropsLeases && expired.has(before?.lease)) kept.set(key, 'lease-expired');
     else open.set(key, write);
   }
   // Both names of a renamed key change in one transaction, so that its value always has one of them.
@@ -169,20 +169,20 @@ export async function planWrites(
   };
 }
 
-async function findEndedLeases(
+async function findExpiredLeases(
   kv: KvClient,
   writes: readonly PastWrite[],
   options: CallOptions,
 ): Promise<ReadonlySet<number | undefined>> {
   const leases = [...new Set(writes.flatMap(({ before }) => before?.lease ?? []))];
-  const ended = new Set<number>();
+  const expired = new Set<number>();
   const check = (lease: number): Promise<unknown> =>
     kv
       .leaseTimeToLive(lease, options)
-      .catch((error: unknown) => (isEndedLease(error) ? ended.add(lease) : Promise.reject(error)));
+      .catch((error: unknown) => (isExpiredLease(error) ? expired.add(lease) : Promise.reject(error)));
   for (let at = 0; at < leases.length; at += PARALLEL_LEASES)
     await Promise.all(leases.slice(at, at + PARALLEL_LEASES).map(check));
-  return ended;
+  return expired;
 }
 
-export const isEndedLease = (error: unknown): boolean => error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND';
+export const isExpiredLease = (error: unknown): boolean => error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND';

@@ -18,7 +18,7 @@ export const REVERT_PHRASES: Readonly<Record<RevertEffect | KeptKey['reason'], r
   delete: ['is deleted, because it did not exist then', 'are deleted, because they did not exist then'],
   written: ['stays as it is, because it was written since', 'stay as they are, because they were written since'],
   deleted: ['is not restored, because it was deleted since', 'are not restored, because they were deleted since'],
-  'lease-ended': ['is not restored, because its lease has ended', 'are not restored, because their leases have ended'],
+  'lease-expired': ['is not restored, because its lease has expired', 'are not restored, because their leases have expired'],
   compacted: ['is not restored, because its history is compacted', 'are not restored, because their history is compacted'],
   'only-copy': [
     'stays, because its value cannot return to its old name',
@@ -61,7 +61,7 @@ export const describeKept = ({ kept, plan }: Run): readonly string[] => [
 export const describePassed = (passed: Journal): readonly string[] =>
   passed.map(({ label }) => `A newer change still cannot be taken back: ${label}`);
 
-export const hasEndedLeases = ({ kept = [] }: Plan): boolean => kept.some(({ reason }) => reason === 'lease-ended');
+export const hasExpiredLeases = ({ kept = [] }: Plan): boolean => kept.some(({ reason }) => reason === 'lease-expired');
 
 /** Empty if none of the keys has a lease. */
 export function describeLeases({ verb, dropsLeases }: Plan, changes: Batch): readonly string[] {

@@ -62,7 +62,7 @@ async function takeBack(world: World, first: string, { writes, oldNames, started
     const holds = {
       written: now !== undefined && now !== after,
       deleted: now === undefined && after !== undefined,
-      'lease-ended': before?.lease !== undefined && !world.leases.includes(before.lease),
+      'lease-expired': before?.lease !== undefined && !world.leases.includes(before.lease),
       'only-copy': reasons.has(oldName),
       compacted: false,
     };
@@ -163,7 +163,7 @@ it('shows true counts and promises, and gives advice that leads to the intended 
     'interrupted',
     'changed meanwhile',
     'written since',
-    'ended',
+    'expired',
     'compacted',
     '--resume',
     '> revert --prefix',
