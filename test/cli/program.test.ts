@@ -231,6 +231,8 @@ describe('one-shots', () => {
 
   it('print text to a pipe, and JSON in the documented shapes', async () => {
     const cluster = fakeCluster();
+    // An entry without a revision makes the index differ from the revision.
+    await cluster.kv.delete('absent');
     expect(await cli(['put', 'user:1', 'ann'], { cluster })).toMatchObject({ exit: 0, out: 'OK\n', err: '' });
     expect(JSON.parse((await cli(['put', 'user:2', 'bo', '--json'], { cluster })).out)).toEqual({
       revision: 2,

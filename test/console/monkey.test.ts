@@ -197,7 +197,7 @@ describe(`a monkey with seed ${SEED}`, () => {
 /** One console, until it is left or time is up. */
 async function play(random: RandomSource, end: number): Promise<void> {
   const driver = sceneDriver();
-  for (const text of HOSTILE) driver.kv.set(text, text);
+  for (const text of HOSTILE) driver.kv.set(text.toWellFormed(), text.toWellFormed());
   const bench = new ConsoleBench(driver, 80, 24);
   let over = false;
   void bench.ended.then(() => {

@@ -250,7 +250,8 @@ describe('the console', () => {
 
   it('escapes control characters in keys, values, events and errors', async () => {
     const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n2', { url: HOSTILE.join('') }));
-    for (const [i, text] of HOSTILE.entries()) driver.kv.set(text, HOSTILE[HOSTILE.length - 1 - i] ?? '');
+    const storable = HOSTILE.map((text) => text.toWellFormed());
+    for (const [i, text] of storable.entries()) driver.kv.set(text, storable.at(-1 - i) ?? '');
     const bench = new ConsoleBench(driver, 120, 40);
     await bench.output.until(has('3/3 up'));
     for (const text of HOSTILE) driver.emit({ text, severity: 'error' });

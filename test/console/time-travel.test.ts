@@ -223,7 +223,7 @@ describe('the past on the screen', () => {
       await bench.type('4', has('KEYS', 'as of rev'));
       await bench.type('8', has('SHELL'));
       await bench.type('put a 1\r', has('this is a past moment'));
-      driver.kv.set('a', '1');
+      for (const value of ['older', 'old', '1', 'newer']) driver.kv.set('a', value);
       await bench.type('get a\r', has('"1"', 'at 12:04:31, revision 3'));
       await bench.type('watch a\r', has('A past state cannot be watched'));
       await bench.type('why leader\r', has('n1 won term 1'));

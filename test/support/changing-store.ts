@@ -1,10 +1,7 @@
-/** A cluster in memory whose store is a real one, and that is written to between the pages of a reader. */
-import { asLogIndex, asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import type { KvClient } from '../../src/client/kv-client.ts';
-import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import { KvMachine } from '../../src/store/kv/machine.ts';
+import type { KvMachine } from '../../src/store/kv/machine.ts';
 import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
-import { withMethods } from './fake-kv.ts';
+import { FakeStore, withMethods } from './fake-kv.ts';
 
 /** A null value deletes the key. */
 export type WriteKey = (key: string, value: string | null) => void;
@@ -17,22 +14,16 @@ export interface ChangingStore {
 
 /** The store remembers `changes` revisions. `between` writes after each page that is read. */
 export function changingStore(changes: number, between: (write: WriteKey, page: number) => void): ChangingStore {
-  const machine = new KvMachine();
-  machine.limitHistory({ changes, units: 1e9 });
-  let index = 0;
-  const write: WriteKey = (key, value) => {
-    index += 1;
-    const command = value === null ? { type: 'delete' as const, key } : { type: 'put' as const, key, value };
-    machine.apply(asLogIndex(index), encodeKvCommand({ ...command, request: null }), asWallClockTime(0));
-  };
+  const store = new FakeStore();
+  store.machine.limitHistory({ changes, units: 1e9 });
+  const write: WriteKey = (key, value) => (value === null ? store.delete(key) : store.put({ key, value }));
+  const cluster = fakeCluster(undefined, undefined, store);
   let pages = 0;
-  const range: KvClient['range'] = async (query, options = {}) => {
-    const whole = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false, ...query };
-    const answer = options.revision === undefined ? machine.range(whole) : machine.rangeAt(whole, asRevision(options.revision));
+  const range: KvClient['range'] = async (query, options) => {
+    const page = await cluster.kv.range(query, options);
     pages += 1;
     between(write, pages);
-    return { ...answer, kvs: answer.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) };
+    return page;
   };
-  const cluster = fakeCluster();
-  return { cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) }, machine, write };
+  return { cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) }, machine: store.machine, write };
 }

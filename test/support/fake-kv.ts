@@ -1,170 +1,97 @@
-/** A store in a Map that tests can edit, behind the real client. It keeps no old revisions, and no time passes. */
-import { asLogIndex, asMillis, asRevision, asTerm } from '../../src/base/brand.ts';
+/** The real client, handlers and state machine in one process, with hooks that let a test watch a call or make it fail. */
+
+import { assert } from '../../src/base/assert.ts';
+import { asRevision } from '../../src/base/brand.ts';
+import { realClock } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { type Backend, type CallTable, dispatch } from '../../src/client/call.ts';
+import type { Backend, Call } from '../../src/client/call.ts';
 import { KvClient, type PutOrDeleteEvent, type RetriedWrite } from '../../src/client/kv-client.ts';
-import type { KeyValue } from '../../src/store/kv/commands.ts';
+import type { KeyValue, KvCommand } from '../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../src/store/kv/history.ts';
-import { compareKeys } from '../../src/store/kv/key-order.ts';
-import { decodeRequestValue } from '../../src/store/net/api/byte-values.ts';
-import type { RpcMethodParamsInput, RpcMethodResult } from '../../src/store/wire/methods.ts';
+import { type AppliedCommandResult, createEmptyParts, KvMachine } from '../../src/store/kv/machine.ts';
+import { isBinary } from '../../src/store/kv/memory/value-bytes.ts';
+import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
+import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
+import type { RpcMethodParamsInput } from '../../src/store/wire/methods.ts';
+import { copyAsJson } from './copy-as-json.ts';
+import { FakeService } from './fake-service.ts';
 
 type Query = RpcMethodParamsInput<'kv.range'> & { readonly key?: string | undefined };
-type Transaction = RpcMethodParamsInput<'kv.txn'>;
-const FIELDS = {
-  version: 'version',
-  'create-revision': 'createRevision',
-  'mod-revision': 'modRevision',
-  lease: 'lease',
-} as const;
 
-export class FakeStore {
-  readonly rows: Map<string, KeyValue>;
-  /** By key, the newest first. */
+/** The other methods describe a node, and there is none. */
+const SERVED_METHODS = /^(?:kv\.(?!usage)|lease\.|session\.)/;
+const CONTEXT = { role: 'client', connection: { callerName: null } } as unknown as RpcCallContext;
+
+export class FakeStore extends FakeService {
+  /** Scripted answers to `kv.history`, by key, the newest first. */
   readonly versions = new Map<string, readonly KeyVersion[]>();
-  readonly #leases = new Map<number, number>();
-  readonly #term: number;
-  #revision = asRevision(0);
+  override leaseAgeMs = 399.5;
+  readonly #rows = new Map<string, KeyValue>();
+  readonly #handlers = createPublicRpcHandlers({
+    self: this.id,
+    clusterId: 'c',
+    service: this,
+    admin: this,
+    forwarder: null,
+    clock: realClock,
+  });
 
-  constructor(rows = new Map<string, KeyValue>(), term = 3) {
-    this.rows = rows;
-    this.#term = term;
+  /** A copy of the present keys for assertions, in the order of their creation. It follows the store. */
+  get rows(): ReadonlyMap<string, KeyValue> {
+    return this.#rows;
   }
 
-  restore(kv: KeyValue): void {
-    this.rows.set(kv.key, kv);
-    this.#revision = asRevision(Math.max(this.#revision, kv.modRevision));
-  }
-
-  readonly table: CallTable = {
-    'kv.put': async (params) => {
-      this.put(params);
-      return { revision: this.#revision, index: asLogIndex(this.#revision + 1), term: asTerm(this.#term) };
-    },
-    'kv.get': async ({ key, revision }) => ({ kv: this.rows.get(key) ?? null, revision: asRevision(revision ?? this.#revision) }),
-    'kv.delete': async ({ key }) => {
-      const deleted = this.rows.delete(key);
-      if (deleted) this.#revision = asRevision(this.#revision + 1);
-      return { deleted, revision: this.#revision };
-    },
-    'kv.cas': async ({ key, expect, value }) => {
-      const swapped = (this.rows.get(key)?.value ?? null) === expect;
-      if (swapped) this.put({ key, value });
-      return { swapped, current: this.rows.get(key)?.value ?? null, revision: this.#revision };
-    },
-    'kv.range': async (query) => ({ ...this.#range(query), revision: this.#revision }),
-    'kv.history': async ({ key }) => {
-      const now = this.#select({ key }).map((kv): KeyVersion => ({ type: 'put', revision: kv.modRevision, kv, origin: null }));
-      return {
-        versions: [...(this.versions.get(key) ?? now)],
-        more: false,
-        compactedBelow: asRevision(0),
-        revision: this.#revision,
-      };
-    },
-    'kv.txn': async (params) => this.#transact(params),
-    'kv.compact': async ({ revision }) => {
-      if (revision > this.#revision) throw new RpcError('INVALID_PARAMS', { detail: `revision ${revision} is in the future` });
-      return { compactedBelow: asRevision(revision), revision: this.#revision };
-    },
-    'lease.grant': async ({ ttlMs }) => {
-      const lease = 100 + this.#leases.size;
-      this.#leases.set(lease, ttlMs);
-      return { lease, ttlMs: asMillis(ttlMs) };
-    },
-    'lease.revoke': async ({ lease }) => {
-      const deleted = this.#keysOf(lease).filter((key) => this.rows.delete(key)).length;
-      return { revoked: this.#leases.delete(lease), deleted, revision: this.#revision };
-    },
-    'lease.keepAlive': async ({ leases }) => ({
-      leases: leases.map((lease) => ({ lease, ttlMs: this.#leases.has(lease) ? this.#lease(lease).ttlMs : null })),
-    }),
-    'lease.timeToLive': async ({ lease, keys }) => ({
-      ...this.#lease(lease),
-      ...(keys === true && { keys: this.#keysOf(lease) }),
-    }),
-    'lease.list': async ({ after = 0, limit = 1_000 }) => {
-      const rest = [...this.#leases.keys()].filter((id) => id > after).sort((a, b) => a - b);
-      return { leases: rest.slice(0, limit).map((id) => this.#lease(id)), more: rest.length > limit, count: this.#leases.size };
-    },
+  readonly call: Call = async (method, params) => {
+    const handler = SERVED_METHODS.test(method) ? this.#handlers.get(method) : undefined;
+    if (handler === undefined) throw new RpcError('METHOD_NOT_FOUND');
+    const result = copyAsJson(await handler(copyAsJson(params), CONTEXT)) as object;
+    const versions = method === 'kv.history' ? this.versions.get((params as Query).key ?? '') : undefined;
+    return (versions === undefined ? result : { ...result, versions, compactedBelow: 0 }) as never;
   };
 
-  put(params: RpcMethodParamsInput<'kv.put'>, at = asRevision(this.#revision + 1)): void {
-    const { key, lease } = params;
-    if (key === '') throw new RpcError('INVALID_PARAMS', { detail: 'the key is empty' });
-    if (lease !== undefined && !this.#leases.has(lease)) throw new RpcError('LEASE_NOT_FOUND');
-    const { createRevision = at, version = 0 } = this.rows.get(key) ?? {};
-    const kv = { key, value: decodeRequestValue(params).toString(), createRevision, modRevision: at, version: version + 1 };
-    this.rows.set(key, lease === undefined ? kv : { ...kv, lease });
-    this.#revision = at;
+  override apply(command: KvCommand): AppliedCommandResult {
+    const result = super.apply(command);
+    for (const change of result.changes) {
+      if (change.type === 'delete') this.#rows.delete(change.key);
+      else this.#rows.set(change.kv.key, { ...change.kv, value: change.kv.value.toString() });
+    }
+    return result;
   }
 
-  #select({ key: only, prefix = '', start = '', end }: Query): KeyValue[] {
-    if (only !== undefined) return [this.rows.get(only)].filter((kv) => kv !== undefined);
-    return [...this.rows.values()]
-      .filter(
-        ({ key }) => key.startsWith(prefix) && compareKeys(key, start) >= 0 && (end === undefined || compareKeys(key, end) < 0),
-      )
-      .sort((a, b) => compareKeys(a.key, b.key));
+  put({ key, value }: Pick<KeyValue, 'key' | 'value'>): void {
+    const { reply } = this.apply(
+      isBinary(value)
+        ? { type: 'transaction', compares: [], success: [{ type: 'put', key, value, lease: null }], failure: [], request: null }
+        : { type: 'put', key, value, request: null },
+    );
+    assert(reply.type === 'put' || reply.type === 'transaction', 'the store accepts what a test puts', () => ({ key, value }));
   }
 
-  #range(query: Query): Omit<RpcMethodResult<'kv.range'>, 'revision'> {
-    const all = query.reverse === true ? this.#select(query).reverse() : this.#select(query);
-    const kvs = query.countOnly === true ? [] : all.slice(0, Math.min(query.limit || 1_000, 1_000));
-    return {
-      kvs: query.keysOnly === true ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs,
-      count: all.length,
-      more: kvs.length < all.length,
-    };
+  delete(key: string): void {
+    this.apply({ type: 'delete', key, request: null });
   }
 
-  #holds(comparison: NonNullable<Transaction['compare']>[number]): boolean {
-    const kv = this.rows.get(comparison.key);
-    const order =
-      comparison.target === 'value'
-        ? kv && compareKeys(kv.value, decodeRequestValue(comparison).toString())
-        : (kv?.[FIELDS[comparison.target]] ?? 0) - comparison.operand;
-    if (order === undefined) return false;
-    return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[comparison.result ?? 'equal'];
-  }
-
-  #transact({ compare = [], failure = [], success = [] }: Transaction): RpcMethodResult<'kv.txn'> {
-    const succeeded = compare.every((comparison) => this.#holds(comparison));
-    const at = asRevision(this.#revision + 1);
-    const results = (succeeded ? success : failure).map((step) => {
-      if (step.type === 'range') return { type: step.type, ...this.#range(step) };
-      if (step.type === 'put') {
-        this.put(step, at);
-        return { type: step.type };
-      }
-      const doomed = this.#select(step);
-      if (doomed.length > 10_000) throw new RpcError('TOO_LARGE');
-      for (const { key } of doomed) this.rows.delete(key);
-      this.#revision = at;
-      return { type: step.type, deleted: doomed.length };
-    });
-    return { succeeded, revision: this.#revision, results };
-  }
-
-  #keysOf(lease: number): string[] {
-    return [...this.rows.values()].filter((kv) => kv.lease === lease).map(({ key }) => key);
-  }
-
-  #lease(lease: number): RpcMethodResult<'lease.timeToLive'> {
-    const ttlMs = this.#leases.get(lease);
-    if (ttlMs === undefined) throw new RpcError('LEASE_NOT_FOUND');
-    return { lease, ttlMs: asMillis(ttlMs), remainingMs: asMillis(ttlMs - 399.5), keyCount: this.#keysOf(lease).length };
+  /** Starts from the keys of a recorded store, with their revisions and without a history. */
+  restore(kvs: readonly KeyValue[]): void {
+    const parts = createEmptyParts();
+    this.#rows.clear();
+    for (const kv of kvs) {
+      for (let version = 1; version <= kv.version; version += 1)
+        parts.versions.put(kv.key, kv.value, version === 1 ? kv.createRevision : kv.modRevision, kv.lease);
+      this.#rows.set(kv.key, kv);
+    }
+    this.machine = new KvMachine({ ...parts, revision: asRevision(Math.max(0, ...kvs.map(({ modRevision }) => modRevision))) });
+    this.index = this.machine.revision + 1;
   }
 }
 
 /** `enter` runs before each call, and may throw. A watch reports the present keys and ends. */
 export function fakeBackend(store: FakeStore, enter: (method: string, key: string) => void): Backend {
-  const call = dispatch(store.table, () => Promise.reject(new RpcError('METHOD_NOT_FOUND')));
   return {
     call: async (method, params, options) => {
       const { key, prefix, start } = params as Query;
       enter(method.replace('kv.', ''), key ?? prefix ?? start ?? '');
-      return call(method, params, options);
+      return store.call(method, params, options);
     },
     watch: async function* ({ key }) {
       enter('watch', '');
@@ -185,7 +112,7 @@ export class FakeKv extends KvClient {
   retried: RetriedWrite | null = null;
   readonly #store: FakeStore;
 
-  constructor(store = new FakeStore(new Map(), 1)) {
+  constructor(store = new FakeStore()) {
     super({
       call: fakeBackend(store, (method, key) => this.#enter(method, key)).call,
       watch: () => this.#watch(),
@@ -204,9 +131,8 @@ export class FakeKv extends KvClient {
     this.#store.put({ key, value });
   }
 
-  /** Adds a key of a recorded store, with its revisions. */
-  restore(kv: KeyValue): void {
-    this.#store.restore(kv);
+  restore(kvs: readonly KeyValue[]): void {
+    this.#store.restore(kvs);
   }
 
   async *#watch(): AsyncGenerator<PutOrDeleteEvent> {

@@ -1,27 +1,9 @@
-import {
-  asLogIndex,
-  asNodeId,
-  asRevision,
-  asTerm,
-  asWallClockTime,
-  type NodeId,
-  type Revision,
-  type WallClockTime,
-} from '../../src/base/brand.ts';
+import { asLogIndex, asMillis, asNodeId, asTerm, type NodeId, type WallClockTime } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/store/fault/plan.ts';
-import {
-  type KeyValue,
-  type KvCommand,
-  type KvCommandReply,
-  needsTransactionFeature,
-  type RangeQuery,
-  type RangeResult,
-  type TransactionCommand,
-} from '../../src/store/kv/commands.ts';
-import { type KeyChange, KvHistory, type ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
-import type { HistoryResult, KeyHistoryQuery } from '../../src/store/kv/key-history.ts';
-import type { StoredValue } from '../../src/store/kv/memory/value-bytes.ts';
+import type { KvCommand } from '../../src/store/kv/commands.ts';
+import type { ReadonlyRevisionHistory } from '../../src/store/kv/history.ts';
+import { type AppliedCommandResult, KvMachine } from '../../src/store/kv/machine.ts';
 import type {
   AppliedCommandReply,
   ClusterMember,
@@ -30,13 +12,13 @@ import type {
   MembershipChangeReply,
   NodeAdminService,
   NodeKvService,
-  ReadableStore,
 } from '../../src/store/net/api/service.ts';
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
 import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
+import { toProposal } from '../../src/store/replica/proposal.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../src/store/replica/status.ts';
 
-/** A store of one node, in a Map, that applies at once; enough to see calls go through the network edge. */
+/** The real state machine without Raft: a command is applied at once. No time passes, so no lease expires. */
 export class FakeService implements NodeKvService, NodeAdminService {
   readonly id: NodeId;
   readonly proposed: KvCommand[] = [];
@@ -49,11 +31,12 @@ export class FakeService implements NodeKvService, NodeAdminService {
   /** Runs instead of applying; for failures and for calls that hang. */
   intercept: ((command: KvCommand) => Promise<AppliedCommandReply>) | null = null;
   readonly changeListeners = new Set<() => void>();
-  readonly past = new KvHistory(asRevision(0));
-  readonly granted = new Map<number, GrantedLeaseStatus>();
   unfit: RpcError | null = null;
-  readonly #rows = new Map<string, KeyValue>();
-  #revision = 0;
+  term = asTerm(1);
+  machine = new KvMachine();
+  /** How long ago each lease seems to have been renewed. */
+  leaseAgeMs = 0;
+  protected index = 0;
 
   constructor(id = asNodeId('n1')) {
     this.id = id;
@@ -80,9 +63,19 @@ export class FakeService implements NodeKvService, NodeAdminService {
     this.#mustLead();
     this.proposed.push(command);
     if (this.intercept !== null) return this.intercept(command);
-    // A whole entry is an LogEntryId too; what else it holds is not for clients.
-    const entry = { index: asLogIndex(this.proposed.length), term: asTerm(1), time: 1, kind: 'command', data: 'secret' };
-    return { reply: this.#apply(command), at: entry };
+    const { reply } = this.apply(command);
+    // A replica passes the whole entry, of which clients must see only the index and the term.
+    const entry = { index: asLogIndex(this.index), term: this.term, time: 1, kind: 'command', data: 'secret' };
+    return { reply, at: entry };
+  }
+
+  /** Applies a command as the next log entry, whether or not this node leads. */
+  apply(command: KvCommand): AppliedCommandResult {
+    const { data } = toProposal(command);
+    this.index += 1;
+    const result = this.machine.apply(asLogIndex(this.index), data);
+    if (result.changes.length > 0) for (const listener of this.changeListeners) listener();
+    return result;
   }
 
   async read(_deadlineMs: number, _path: unknown): Promise<void> {
@@ -91,59 +84,33 @@ export class FakeService implements NodeKvService, NodeAdminService {
 
   async keepAlive(leases: readonly number[]): Promise<readonly LeaseRenewalResult[]> {
     this.#mustLead();
-    return leases.map((lease) => ({ lease, ttlMs: this.granted.get(lease)?.ttlMs ?? null }));
+    return leases.map((lease) => ({ lease, ttlMs: this.#leaseStatus(lease)?.ttlMs ?? null }));
   }
 
   async lease(lease: number): Promise<GrantedLeaseStatus | null> {
     this.#mustLead();
-    return this.granted.get(lease) ?? null;
+    return this.#leaseStatus(lease);
   }
 
   async leases(after: number, limit: number): Promise<LeasePage> {
     this.#mustLead();
-    const found = [...this.granted.values()].filter(({ lease }) => lease > after);
-    return { leases: found.slice(0, limit), more: found.length > limit, count: this.granted.size };
+    const found = [...this.machine.leases.keys()]
+      .filter((lease) => lease > after)
+      .flatMap((lease) => this.#leaseStatus(lease) ?? []);
+    return { leases: found.slice(0, limit), more: found.length > limit, count: this.machine.leases.size };
   }
 
-  get(key: string, at: Revision | null): KeyValue<StoredValue> | null {
-    this.#mustKnow(at);
-    return this.#rows.get(key) ?? null;
+  #leaseStatus(lease: number): GrantedLeaseStatus | null {
+    const found = this.machine.leases.get(lease);
+    if (found === undefined) return null;
+    return { lease, ttlMs: asMillis(found.ttlMs), remainingMs: asMillis(found.ttlMs - this.leaseAgeMs), keys: found.keys };
   }
 
   usage = () => ({ keys: 0, rows: [], recentWrites: 0, since: null });
   nameSession = () => {};
-  readTransaction(command: TransactionCommand): KvCommandReply {
-    throw new Error(`this store does not know ${command.type}`);
-  }
 
-  store(): ReadableStore {
-    const reads: Partial<ReadableStore> = {
-      revision: asRevision(this.#revision),
-      finishRevision: () => {},
-      get: (key) => this.get(key, null),
-      getAt: (key, at) => this.get(key, at),
-      range: (query) => this.range(query, null),
-      rangeAt: (query, at) => this.range(query, at),
-      readTransaction: (command) => this.readTransaction(command as TransactionCommand),
-      keyHistory: (query) => this.history(query),
-    };
-    return reads as ReadableStore;
-  }
-
-  history({ key }: KeyHistoryQuery): HistoryResult<StoredValue> {
-    const kv = this.#rows.get(key);
-    const versions = kv === undefined ? [] : [{ type: 'put' as const, revision: kv.modRevision, kv, origin: null }];
-    return { versions, more: false, compactedBelow: asRevision(this.#revision), revision: asRevision(this.#revision) };
-  }
-
-  range({ limit }: RangeQuery, at: Revision | null): RangeResult<StoredValue> {
-    this.#mustKnow(at);
-    const kvs = [...this.#rows.values()].slice(0, limit || 1_000);
-    return { kvs, count: this.#rows.size, more: kvs.length < this.#rows.size, revision: asRevision(this.#revision) };
-  }
-
-  revision(): number {
-    return this.#revision;
+  store(): KvMachine {
+    return this.machine;
   }
 
   servingError(): RpcError | null {
@@ -191,52 +158,16 @@ export class FakeService implements NodeKvService, NodeAdminService {
 
   campaign(): void {}
 
-  /** It remembers nothing. */
-  #mustKnow(at: Revision | null): void {
-    if (at !== null && at !== this.#revision) throw new RpcError('COMPACTED', { compactedBelow: this.#revision });
-  }
-
   #mustLead(): void {
     if (!this.leads) throw new RpcError('NOT_LEADER', { leader: this.known?.id ?? null, url: this.known?.url ?? null });
   }
 
   changes(): ReadonlyRevisionHistory {
-    return this.past;
+    return this.machine.history;
   }
 
   onChange(listener: () => void): () => void {
     this.changeListeners.add(listener);
     return () => this.changeListeners.delete(listener);
-  }
-
-  #changed(change: KeyChange): void {
-    this.past.add([change]);
-    for (const listener of this.changeListeners) listener();
-  }
-
-  #apply(command: KvCommand): KvCommandReply {
-    if (command.type === 'open-session') return { type: 'session', session: this.proposed.length };
-    if (needsTransactionFeature(command)) throw new Error(`this store does not know ${command.type}`);
-    const old = this.#rows.get(command.key);
-    const origin = { index: asLogIndex(this.proposed.length), time: asWallClockTime(0), session: null };
-    if (command.type === 'delete') {
-      const deleted = this.#rows.delete(command.key);
-      if (deleted) this.#revision += 1;
-      if (old !== undefined)
-        this.#changed({ type: 'delete', revision: asRevision(this.#revision), origin, key: old.key, previous: old });
-      return { type: 'delete', deleted, revision: asRevision(this.#revision) };
-    }
-    if (command.type === 'cas' && (old?.value ?? null) !== command.expect) {
-      return { type: 'cas', swapped: false, current: old?.value ?? null, revision: asRevision(this.#revision) };
-    }
-    this.#revision += 1;
-    const now = asRevision(this.#revision);
-    const { key, value } = command;
-    const row = { key, value, createRevision: old?.createRevision ?? now, modRevision: now, version: (old?.version ?? 0) + 1 };
-    this.#rows.set(key, row);
-    this.#changed({ type: 'put', revision: now, origin, kv: row, previous: old ?? null, deletedAt: null });
-    return command.type === 'put'
-      ? { type: 'put', revision: now }
-      : { type: 'cas', swapped: true, current: command.value, revision: now };
   }
 }

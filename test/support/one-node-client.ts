@@ -9,12 +9,12 @@ import type { KvCommand } from '../../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply } from '../../src/store/net/api/service.ts';
 import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
-import { MachineService } from './machine-service.ts';
+import { FakeService } from './fake-service.ts';
 
 /** What happens to one attempt of a write. */
 export type Network = (serve: () => Promise<unknown>, params: Readonly<Record<string, unknown>>) => Promise<unknown>;
 
-class LoggingStore extends MachineService {
+class LoggingStore extends FakeService {
   /** The numbers in the values `#N`, in the order in which their writes changed the store. */
   readonly applied: number[] = [];
 

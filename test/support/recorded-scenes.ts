@@ -78,7 +78,7 @@ function serializeScene(name: string): string {
 export function driverOfScene({ frames, keys, logs, status }: LoadedScene): FakeDriver {
   const driver = new FakeDriver(status);
   driver.rowsOf = (node) => logs[node] ?? [];
-  for (const kv of keys) driver.kv.restore(kv);
+  driver.kv.restore(keys);
   const { onEvent } = driver;
   driver.onEvent = (listener) => {
     for (const { events } of frames) for (const event of events) listener(event);
@@ -98,7 +98,7 @@ export async function playScene(name: string, size: Size): Promise<ConsoleSessio
   const start = frames[0]?.time ?? FAKE_NOW;
   const session = new ConsoleSession({ size, now: start - FAKE_NOW, wall: start });
   session.cluster.rowsOf = (node) => logs[node] ?? [];
-  for (const kv of keys) session.store.restore(kv);
+  session.store.restore(keys);
   if (lesson !== undefined) {
     session.take({ type: 'lesson', shown: lesson.page });
     session.take({ type: 'trace', trace: { ...EMPTY_MESSAGE_TRACE, rows: lesson.messages } });

@@ -5,12 +5,12 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
-import type { MachineService } from '../../support/machine-service.ts';
+import type { FakeService } from '../../support/fake-service.ts';
 import { startStore } from '../../support/start-store.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
 
 /** Resolves when the store has so many claims on `name`. */
-async function untilClaims(service: MachineService, name: string, count: number): Promise<void> {
+async function untilClaims(service: FakeService, name: string, count: number): Promise<void> {
   const claims = () =>
     service.machine.range({
       start: `${name}/`,

@@ -20,7 +20,7 @@ describe.each([
   it('keeps every row and column, however wide a terminal draws Hindi, Thai and emoji', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
     for (const [i, value] of VALUES.entries())
-      driver.kv.set(`key${i} ${value.slice(0, 12)}`, `${value} ${value} ${value} ${value} ${value}`);
+      driver.kv.set(`key${i} ${value.slice(0, 12).toWellFormed()}`, `${value} ${value} ${value} ${value} ${value}`);
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('3/3 up'));
     await bench.type('4', (text) => has('KEYS 1 of 5', 'key4')(text) && !text.includes('asking'));

@@ -7,7 +7,7 @@ import { LeaseHolder } from '../../../src/lab/torture/lease-holder.ts';
 import { historyLog, recordedClient } from '../../../src/lab/torture/recorded-kv.ts';
 import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 
-const LEASE = 100;
+const LEASE = 1;
 
 /** Holds one lease on a store that loses its key at the `lostAt`-th read. */
 async function hold(
@@ -20,7 +20,7 @@ async function hold(
     fakeBackend(store, (method, key) => {
       if (method !== 'get') return;
       reads += 1;
-      if (reads >= lostAt) store.rows.delete(key);
+      if (reads >= lostAt) store.delete(key);
       if (reads === 3) resolve();
     }),
   );

@@ -1,4 +1,4 @@
-/** A cluster in memory for tests of commands: an ordered map, a scripted picture, and a list of the actions asked for. */
+/** A cluster in memory for tests of commands: the real state machine, a scripted picture, and a list of the actions asked for. */
 
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
@@ -22,7 +22,7 @@ export interface FakeCluster extends ClusterDriver {
   act: ClusterDriver['act'];
   readonly kv: KvClient;
   readonly actions: ClusterAction[];
-  readonly store: Map<string, KeyValue>;
+  readonly store: ReadonlyMap<string, KeyValue>;
   /** The next call of the store fails with this. */
   failWith: RpcError | null;
   closed: boolean;
@@ -68,17 +68,18 @@ export function faultOf(id: number, kind: ActiveFault['kind'], command: string, 
 export function fakeCluster(
   status: ClusterStatus = clusterStatusOf(5),
   capabilities: readonly DriverCapability[] = ALL,
+  store: FakeStore = new FakeStore(),
 ): FakeCluster {
-  const store = new Map<string, KeyValue>();
+  store.term = asTerm(3);
   const actions: ClusterAction[] = [];
   const cluster: FakeCluster = {
     actions,
-    store,
+    store: store.rows,
     failWith: null,
     closed: false,
     ...partsFor(capabilities),
     kv: new KvClient(
-      fakeBackend(new FakeStore(store), () => {
+      fakeBackend(store, () => {
         const error = cluster.failWith;
         cluster.failWith = null;
         if (error !== null) throw error;

@@ -38,7 +38,7 @@ describe('the form of results', () => {
     const { context, parts } = await contextWithKeys();
     expect((await runShellLine('output json', context)).lines).toEqual(['json']);
     await runShellLine('2 put k v', context);
-    expect(parts.map(({ lines }) => lines)).toEqual([['{"revision":3,"index":4,"term":3}']]);
+    expect(parts.map(({ lines }) => lines)).toEqual([['{"revision":3,"index":3,"term":3}']]);
     expect((await runShellLine('keys --limit x', context)).lines[0]).toMatch(/^\{"error":/);
     await runShellLine('output table', context);
     expect((await runShellLine('faults', context)).lines[2]).toContain('isolate n2');

@@ -24,9 +24,9 @@ describe('a number before a command', () => {
     const { cluster, result, parts, shown } = await run('3 put k v');
     expect(cluster.store.get('k')).toMatchObject({ version: 3 });
     expect(shown.map((line) => line.replace(/ +[\d.]+ m?s$/, ''))).toEqual([
-      '1) OK  rev 1  index 2  T3',
-      '2) OK  rev 2  index 3  T3',
-      '3) OK  rev 3  index 4  T3',
+      '1) OK  rev 1  index 1  T3',
+      '2) OK  rev 2  index 2  T3',
+      '3) OK  rev 3  index 3  T3',
     ]);
     expect([...parts, result].map(({ json }) => json)).toMatchObject([{ revision: 1 }, { revision: 2 }, { revision: 3 }]);
     expect(result.trailer).toMatch(/^3 times in /);

@@ -10,7 +10,7 @@ describe('runLine', () => {
     const context = contextOf(fakeCluster());
     expect(await runShellLine('put user:1 "ann b"', context)).toMatchObject({
       lines: ['OK'],
-      json: { revision: 1, index: 2, term: 3 },
+      json: { revision: 1, index: 1, term: 3 },
       exit: 0,
     });
     expect(await runShellLine('get user:1', context)).toMatchObject({

@@ -8,8 +8,8 @@ import { ConsoleSession } from '../../../support/console-session.ts';
 
 async function onKey(value = 'original', changes: Partial<State> = {}): Promise<ConsoleSession> {
   const session = new ConsoleSession(changes);
-  await session.store.table['lease.grant']?.({ ttlMs: 60_000 }, {});
-  session.store.put({ key: 'setting', value, lease: 100 });
+  await session.store.call('lease.grant', { ttlMs: 60_000 }, {});
+  await session.store.call('kv.put', { key: 'setting', value, lease: 1 }, {});
   await session.press('4');
   return session;
 }
@@ -20,7 +20,7 @@ describe('an edit', () => {
   it('keeps the lease', async () => {
     const session = await onKey();
     expect(await session.press('e', 'X', 'enter')).toContain('Saved setting');
-    expect(stored(session)).toMatchObject({ value: 'originalX', lease: 100 });
+    expect(stored(session)).toMatchObject({ value: 'originalX', lease: 1 });
   });
 
   it.each(['newer', 'original'])(
@@ -41,7 +41,7 @@ describe('an edit', () => {
   it('does not bring a deleted key back unasked', async () => {
     const session = await onKey();
     await session.press('e');
-    await session.driver.kv.revokeLease(100);
+    await session.driver.kv.revokeLease(1);
     expect(await session.press('X', 'enter')).toContain('was deleted');
     expect(stored(session)).toBeUndefined();
   });

@@ -11,7 +11,7 @@ async function inLeases(): Promise<ConsoleSession> {
 
 it('revokes the lease under the cursor after a question that names its keys, and stays in the list', async () => {
   const session = await inLeases();
-  expect(await session.press('j', 'x')).toContain('revokes lease 101 and deletes 1 key ("bob")');
+  expect(await session.press('j', 'x')).toContain('revokes lease 3 and deletes 1 key ("bob")');
   expect(session.store.rows.has('bob')).toBe(true);
   expect(await session.press('y')).toContain('LEASES');
   expect([...session.store.rows.keys()]).toEqual(['ann', 'cy']);
@@ -19,7 +19,7 @@ it('revokes the lease under the cursor after a question that names its keys, and
 
 it('filters by key, and Esc clears the filter before it closes the list', async () => {
   const session = await inLeases();
-  expect(await session.press('/', 'cy', 'enter')).toMatch(/LEASES 1 of 1 (.|\n)*▸ 102/);
+  expect(await session.press('/', 'cy', 'enter')).toMatch(/LEASES 1 of 1 (.|\n)*▸ +5 /);
   expect(await session.press('escape')).toContain('of 3');
   expect(await session.press('escape')).toContain('KEYS 1 of 3');
 });

@@ -11,30 +11,30 @@ describe('lease', () => {
       return [exit, ...lines];
     };
     expect(await run('lease')).toEqual([0, '(empty)']);
-    expect(await run('lease grant 90')).toEqual([0, 'lease 100']);
-    expect(await run('lease grant 2d')).toEqual([0, 'lease 101']);
-    expect(await run('put k v --lease 100')).toEqual([0, 'OK']);
-    expect(await run('lease ttl 100 --keys')).toEqual([0, '89s of 90s left, 1 key', '"k"']);
-    expect(await run('lease timetolive 100')).toEqual([0, '89s of 90s left, 1 key']);
+    expect(await run('lease grant 90')).toEqual([0, 'lease 1']);
+    expect(await run('lease grant 2d')).toEqual([0, 'lease 2']);
+    expect(await run('put k v --lease 1')).toEqual([0, 'OK']);
+    expect(await run('lease ttl 1 --keys')).toEqual([0, '89s of 90s left, 1 key', '"k"']);
+    expect(await run('lease timetolive 1')).toEqual([0, '89s of 90s left, 1 key']);
     expect(await run('lease list')).toEqual([
       0,
       'LEASE    LEFT  TTL  KEYS',
-      '  100  1m 29s  90s     1  "k"',
-      '  101  1d 23h  48h     0',
+      '    1  1m 29s  90s     1  "k"',
+      '    2  1d 23h  48h     0',
     ]);
     expect(await run('lease ls --limit 1')).toHaveLength(3);
-    expect((await runShellLine('lease ls', context)).raw).toBe('100\t89600\t90000\t1\n101\t172799600\t172800000\t0\n');
-    expect(await run('lease revoke 100')).toEqual([0, 'OK']);
+    expect((await runShellLine('lease ls', context)).raw).toBe('1\t89600\t90000\t1\n2\t172799600\t172800000\t0\n');
+    expect(await run('lease revoke 1')).toEqual([0, 'OK']);
     expect(await run('get k')).toEqual([3, '(nil)']);
-    expect(await run('lease revoke 100')).toEqual([3, '(nil)']);
-    expect((await run('lease ttl 100'))[0]).toBe(3);
-    expect((await run('put k v --lease 100'))[0]).toBe(3);
+    expect(await run('lease revoke 1')).toEqual([3, '(nil)']);
+    expect((await run('lease ttl 1'))[0]).toBe(3);
+    expect((await run('put k v --lease 1'))[0]).toBe(3);
   });
 
   it('says so when the node lists only some keys of a lease, also in a pipe', async () => {
     const cluster = fakeCluster();
     cluster.kv.leaseTimeToLive = async (id) => ({ id, ttlMs: 9_000, remainingMs: 9_000, keyCount: 3, keys: ['a'] });
-    const { notice, raw } = await runShellLine('lease ttl 100 --keys', contextOf(cluster));
+    const { notice, raw } = await runShellLine('lease ttl 1 --keys', contextOf(cluster));
     expect([raw, notice]).toEqual(['a\n', 'the first 1 of 3 keys; the rest do not fit into one response']);
   });
 
@@ -48,10 +48,10 @@ describe('lease', () => {
     const put = await runShellLine('put k v --ttl 30s', context);
     expect(put).toMatchObject({
       lines: ['OK'],
-      json: { revision: 1, lease: 100 },
-      trailer: expect.stringContaining('lease 100, 30s'),
+      json: { revision: 1, lease: 1 },
+      trailer: expect.stringContaining('lease 1, 30s'),
     });
-    expect(cluster.store.get('k')?.lease).toBe(100);
+    expect(cluster.store.get('k')?.lease).toBe(1);
     expect((await runShellLine('put "" v --ttl 30s', context)).exit).toBe(2);
     expect((await cluster.kv.listLeases()).count).toBe(1);
   });
@@ -66,9 +66,9 @@ describe('lease', () => {
     };
     const context = contextOf(cluster, { signal: stop.signal, emit });
     await cluster.kv.grantLease(60_000);
-    expect(await runShellLine('lease keep-alive 100', context)).toMatchObject({ exit: 0, lines: [] });
-    expect(told.map(({ lines }) => lines)).toEqual([['lease 100 has 1m again']]);
-    expect((await runShellLine('lease keep-alive 100 --once', contextOf(cluster))).lines).toEqual(['lease 100 has 1m again']);
+    expect(await runShellLine('lease keep-alive 1', context)).toMatchObject({ exit: 0, lines: [] });
+    expect(told.map(({ lines }) => lines)).toEqual([['lease 1 has 1m again']]);
+    expect((await runShellLine('lease keep-alive 1 --once', contextOf(cluster))).lines).toEqual(['lease 1 has 1m again']);
     expect((await runShellLine('lease keep-alive 7', contextOf(cluster))).exit).toBe(3);
   });
 

@@ -31,14 +31,14 @@ describe('lock', () => {
   it('holds the lock until it is stopped', async () => {
     const cluster = quietCluster();
     const { parts, result } = await runUntilFirstPart('lock jobs', cluster);
-    expect(parts).toMatchObject([{ json: { name: 'jobs', key: 'jobs/64', token: 1 }, raw: 'jobs/64\t1\n' }]);
+    expect(parts).toMatchObject([{ json: { name: 'jobs', key: 'jobs/1', token: 1 }, raw: 'jobs/1\t1\n' }]);
     expect(result).toMatchObject({ exit: 0, trailer: 'jobs is free' });
     expect(cluster.store.size).toBe(0);
   });
 
   it('runs a program while it holds the lock, and ends with its exit code', async () => {
     const cluster = quietCluster();
-    const script = `const { RAFTKV_LOCK_KEY: key, RAFTKV_LOCK_TOKEN: token } = process.env; process.exit(key === 'jobs/64' && token === '1' ? 42 : 1)`;
+    const script = `const { RAFTKV_LOCK_KEY: key, RAFTKV_LOCK_TOKEN: token } = process.env; process.exit(key === 'jobs/1' && token === '1' ? 42 : 1)`;
     const run = await cli(['lock', 'jobs', '--ttl', '5s', '--', process.execPath, '-e', script], { cluster });
     expect(run).toEqual({ exit: 42, out: '', err: '' });
     expect(cluster.store.size).toBe(0);
@@ -49,10 +49,10 @@ describe('lock', () => {
     const runExternalProgram: CommandContext['runExternalProgram'] = (_command, { signal }) =>
       new Promise((resolve) => {
         signal.addEventListener('abort', () => resolve(143));
-        void cluster.kv.revokeLease(100);
+        void cluster.kv.revokeLease(1);
       });
     const result = await runShellLine('lock jobs --ttl 1s -- work', contextOf(cluster, { runExternalProgram }));
-    expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 100 has expired or was revoked'] });
+    expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 1 has expired or was revoked'] });
   });
 
   it('does not call a name taken when the cluster gave no answer', async () => {
@@ -68,25 +68,25 @@ describe('lock', () => {
   it('gives up waiting in time, and says which claim it waited for', async () => {
     const cluster = quietCluster();
     const lease = await cluster.kv.grantLease(9_000);
-    await cluster.kv.put('jobs/64', 'host-a pid 7', { lease });
+    await cluster.kv.put('jobs/1', 'host-a pid 7', { lease });
     const parts: PartialCommandResult[] = [];
     const context = contextOf(cluster, { emit: (part) => void parts.push(part) });
     const result = await runShellLine('lock jobs --deadline 700ms', context);
     expect(result).toMatchObject({ exit: 4, lines: ["(error) 'jobs' was not free within 700 ms"] });
     expect(parts).toMatchObject([{ notice: 'waiting for jobs: "host-a pid 7" has owned it since rev 1', raw: '' }]);
-    expect([...cluster.store.keys()]).toEqual(['jobs/64']);
+    expect([...cluster.store.keys()]).toEqual(['jobs/1']);
   });
 
   it('names the holder when --try finds the lock taken', async () => {
     const cluster = quietCluster();
-    await cluster.kv.put('jobs/64', 'host-a pid 7', { lease: await cluster.kv.grantLease(9_000) });
+    await cluster.kv.put('jobs/1', 'host-a pid 7', { lease: await cluster.kv.grantLease(9_000) });
     const result = await runShellLine('lock jobs --try', contextOf(cluster));
     expect(result).toMatchObject({ exit: 4, lines: [`(error) 'jobs' is held by "host-a pid 7"`] });
   });
 
   it('prints no empty quotes for a claim without a value, such as that of etcdctl', async () => {
     const cluster = quietCluster();
-    await cluster.kv.put('jobs/64', '', { lease: await cluster.kv.grantLease(9_000) });
+    await cluster.kv.put('jobs/1', '', { lease: await cluster.kv.grantLease(9_000) });
     const parts: PartialCommandResult[] = [];
     const context = contextOf(cluster, { emit: (part) => void parts.push(part) });
     expect((await runShellLine('locks', context)).table?.rows).toEqual([['jobs', '-', '1', '0']]);
@@ -108,7 +108,7 @@ describe('claim', () => {
     const cluster = quietCluster();
     expect(await runShellLine('claim web --owner', contextOf(cluster))).toMatchObject({ exit: 3, lines: ['(nil)'] });
     await cluster.kv.grantLease(9_000);
-    await cluster.kv.put('web/64', '10.0.0.7', { lease: 100 });
+    await cluster.kv.put('web/1', '10.0.0.7', { lease: 1 });
     const owner = await runShellLine('claim web --owner', contextOf(cluster));
     expect(owner).toMatchObject({ exit: 0, lines: ['"10.0.0.7"'], json: { name: 'web', value: '10.0.0.7', token: 1 } });
     const { parts, result } = await runUntilFirstPart('claim web --listen', cluster);
@@ -145,9 +145,9 @@ describe('locks', () => {
     const context = contextOf(cluster);
     expect((await runShellLine('locks', context)).lines).toEqual(['(empty)']);
     for (const [key, value] of [
-      ['jobs/64', 'host-a'],
-      ['web/65', '10.0.0.7'],
-      ['jobs/66', 'host-b'],
+      ['jobs/1', 'host-a'],
+      ['web/3', '10.0.0.7'],
+      ['jobs/5', 'host-b'],
       ['plain', 'no claim'],
     ] as const)
       await cluster.kv.put(key, value, { lease: await cluster.kv.grantLease(9_000) });
@@ -158,8 +158,8 @@ describe('locks', () => {
     ]);
     expect((await runShellLine('locks jobs', context)).lines).toEqual([
       'CLAIM                BY        TOKEN  LEASE',
-      'owner                "host-a"      1    100',
-      'waiting, position 1  "host-b"      3    102',
+      'owner                "host-a"      1      1',
+      'waiting, position 1  "host-b"      3      5',
     ]);
     expect(await runShellLine('locks free', context)).toMatchObject({ exit: 3, trailer: 'free is free' });
   });
@@ -167,7 +167,7 @@ describe('locks', () => {
 
 it('says what it waits for beside a pipe, unless it is to be quiet', async () => {
   const cluster = quietCluster();
-  await cluster.kv.put('jobs/64', 'host-a', { lease: await cluster.kv.grantLease(9_000) });
+  await cluster.kv.put('jobs/1', 'host-a', { lease: await cluster.kv.grantLease(9_000) });
   const argv = ['lock', 'jobs', '--deadline', '700ms'];
   expect((await cli(argv, { cluster })).err).toMatch(/^raftkv-tui: waiting for jobs: "host-a" has owned it/);
   expect((await cli([...argv, '--quiet'], { cluster })).err).not.toContain('waiting');

@@ -54,10 +54,11 @@ describe('the methods of a client', () => {
   it('hands the identity of a write to the store', async () => {
     const node = await start();
     const client = await node.client();
-    await client.request('kv.put', { key: 'a', value: '1', session: 7, sequence: 3, acknowledged: 2 });
+    node.service.apply({ type: 'open-session' });
+    await client.request('kv.put', { key: 'a', value: '1', session: 1, sequence: 3, acknowledged: 2 });
     await client.request('kv.put', { key: 'a', value: '1' });
     expect(node.service.proposed.map((command) => (command.type === 'put' ? command.request : null))).toEqual([
-      { session: 7, sequence: 3, acknowledged: 2 },
+      { session: 1, sequence: 3, acknowledged: 2 },
       null,
     ]);
   });
@@ -107,6 +108,7 @@ describe('the methods of a client', () => {
   it('says which revision is the oldest when one is forgotten', async () => {
     const client = await (await start()).client();
     for (const value of ['1', '2']) await client.request('kv.put', { key: 'a', value });
+    await client.request('kv.compact', { revision: 2 });
     await expect(client.request('kv.get', { key: 'a', revision: 1 })).rejects.toMatchObject({
       kind: 'COMPACTED',
       data: { compactedBelow: 2 },
@@ -114,7 +116,10 @@ describe('the methods of a client', () => {
     await expect(client.request('kv.range', { revision: 1 })).rejects.toMatchObject({ kind: 'COMPACTED' });
     expect(await client.request('kv.get', { key: 'a', revision: 2 })).toMatchObject({ kv: { value: '2' }, revision: 2 });
     expect(await client.request('kv.history', { key: 'a' })).toMatchObject({
-      versions: [{ type: 'put', revision: 2, kv: { value: '2' }, origin: null }],
+      versions: [
+        { type: 'put', revision: 2, kv: { value: '2' }, origin: { index: 2 } },
+        { revision: 1, origin: null },
+      ],
       compactedBelow: 2,
     });
   });

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asRevision, asTerm } from '../../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asRevision, asTerm } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { expectStoreReplyType } from '../../../../src/store/net/api/replicated-calls.ts';
 import { FakeNode } from '../../../support/fake-node.ts';
 
 const nodes: FakeNode[] = [];
@@ -11,8 +12,17 @@ async function start(id = 'n1'): Promise<FakeNode> {
   return node;
 }
 
-function grant(node: FakeNode, lease: number, keys: Iterable<string> = []): void {
-  node.service.granted.set(lease, { lease, ttlMs: asMillis(9_000), remainingMs: asMillis(4_000), keys: new Set(keys) });
+function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
+  const { lease } = expectStoreReplyType(service.apply({ type: 'grant-lease', ttlMs: 9_000, request: null }).reply, 'lease');
+  for (const key of keys)
+    service.apply({
+      type: 'transaction',
+      compares: [],
+      success: [{ type: 'put', key, value: '', lease }],
+      failure: [],
+      request: null,
+    });
+  return lease;
 }
 
 afterEach(async () => {
@@ -38,38 +48,38 @@ describe('the methods of leases', () => {
   it('are answered by the leader, whichever node is asked', async () => {
     const [leader, follower] = [await start('n1'), await start('n2')];
     follower.service.known = { id: asNodeId('n1'), url: leader.url };
-    grant(leader, 5, ['b', 'a']);
+    const lease = grant(leader, ['b', 'a']);
+    leader.service.leaseAgeMs = 5_000;
     const client = await follower.client();
-    expect(await client.request('lease.keepAlive', { leases: [7, 5] })).toEqual({
+    expect(await client.request('lease.keepAlive', { leases: [7, lease] })).toEqual({
       leases: [
         { lease: 7, ttlMs: null },
-        { lease: 5, ttlMs: 9_000 },
+        { lease, ttlMs: 9_000 },
       ],
     });
-    const row = { lease: 5, ttlMs: 9_000, remainingMs: 4_000, keyCount: 2 };
-    expect(await client.request('lease.timeToLive', { lease: 5 })).toEqual(row);
-    expect(await client.request('lease.timeToLive', { lease: 5, keys: true })).toEqual({ ...row, keys: ['a', 'b'] });
+    const row = { lease, ttlMs: 9_000, remainingMs: 4_000, keyCount: 2 };
+    expect(await client.request('lease.timeToLive', { lease })).toEqual(row);
+    expect(await client.request('lease.timeToLive', { lease, keys: true })).toEqual({ ...row, keys: ['a', 'b'] });
     await expect(client.request('lease.timeToLive', { lease: 6 })).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
-    const here = client.request('lease.keepAlive', { leases: [5], forward: false });
+    const here = client.request('lease.keepAlive', { leases: [lease], forward: false });
     await expect(here).rejects.toMatchObject({ kind: 'NOT_LEADER', data: { leader: 'n1' } });
   });
 
   it('list leases in pages, and as many keys as fit', async () => {
     const node = await start();
-    for (const lease of [2, 4, 6]) grant(node, lease);
+    const [first, second, third] = [grant(node, ['a']), grant(node), grant(node)];
     const client = await node.client();
     expect(await client.request('lease.list', { limit: 2 })).toMatchObject({
-      leases: [{ lease: 2 }, { lease: 4 }],
+      leases: [{ lease: first }, { lease: second }],
       more: true,
       count: 3,
     });
-    expect(await client.request('lease.list', { after: 4 })).toMatchObject({ leases: [{ lease: 6 }], more: false });
-    grant(
+    expect(await client.request('lease.list', { after: second })).toMatchObject({ leases: [{ lease: third }], more: false });
+    const lease = grant(
       node,
-      8,
       Array.from({ length: LIMITS.changesPerRevision }, (_, i) => `${i}`.padStart(LIMITS.keyBytes, '0')),
     );
-    const { keyCount, keys } = (await client.request('lease.timeToLive', { lease: 8, keys: true })) as {
+    const { keyCount, keys } = (await client.request('lease.timeToLive', { lease, keys: true })) as {
       readonly keyCount: number;
       readonly keys: readonly string[];
     };

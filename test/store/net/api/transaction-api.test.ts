@@ -1,10 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { afterEach, describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
-import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import type { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { FakeNode } from '../../../support/fake-node.ts';
@@ -15,21 +13,9 @@ afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
 });
 
-/** A node with the real store. */
 async function startWithStore(): Promise<{ readonly node: FakeNode; readonly client: RpcSocket }> {
   const node = await FakeNode.start();
   nodes.push(node);
-  const machine = new KvMachine();
-  let index = 0;
-  node.service.intercept = async (command) => {
-    index += 1;
-    const at = { index: asLogIndex(index), term: asTerm(1) };
-    return { reply: machine.apply(at.index, encodeKvCommand(command)).reply, at };
-  };
-  node.service.readTransaction = (command) => machine.readTransaction(command);
-  node.service.get = (key) => machine.get(key);
-  node.service.range = (query) => machine.range(query);
-  node.service.history = (query) => machine.keyHistory(query);
   return { node, client: await node.client() };
 }
 
