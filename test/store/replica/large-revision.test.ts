@@ -5,7 +5,7 @@ import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { VersionedKeyStore } from '../../../src/store/kv/versions.ts';
 import { ReplicaAppliedState } from '../../../src/store/replica/applied-state.ts';
-import { ReplicaWorld } from '../../support/replica-world.ts';
+import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const KEYS = 100;
 const SLICE = 8;
@@ -86,17 +86,17 @@ describe.each<[string, KvCommand]>([
   });
 });
 
-it('begins a snapshot only after the unfinished revision, at its index', () => {
-  const world = new ReplicaWorld(1, 1, {}, true);
-  const id = world.elect();
+it('begins a snapshot only after the unfinished revision, at its index', async () => {
+  const world = new SimReplicas(1);
+  const id = await world.elect();
   const replica = world.replica(id);
   for (let at = 0; at < 2_000; at += 1)
     world.propose(id, encodeKvCommand({ type: 'put', key: `${at}`, value: '', request: null }));
-  world.until('all keys', () => replica.machine.size === 2_000);
+  await world.until('all keys', () => replica.machine.size === 2_000);
   const index = replica.appliedIndex + 1;
   world.propose(id, encodeKvCommand({ ...TRANSACTION, success: [{ type: 'delete', start: '', end: null }] }));
-  world.until('the delete to begin', () => replica.machine.hasUnfinishedRevision);
+  await world.until('the delete to begin', () => replica.machine.hasUnfinishedRevision);
   replica.requestSnapshot();
-  world.until('a snapshot', () => world.snapshotsBegun.has(id));
-  expect(world.snapshotsBegun.get(id)).toBe(index);
+  await world.until('a snapshot', () => replica.coreStatus().snapshotIndex > 0);
+  expect(replica.coreStatus().snapshotIndex).toBe(index);
 });

@@ -1,123 +1,118 @@
 import { describe, expect, it } from 'vitest';
-import { asMillis, type NodeId } from '../../../src/base/brand.ts';
+import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommandReply, TransactionalCommand } from '../../../src/store/kv/commands.ts';
 import type { LeaseKeepAliveOutcome } from '../../../src/store/replica/lease-keeper.ts';
-import { ReplicaWorld } from '../../support/replica-world.ts';
+import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const TTL_MS = 2_000;
 const PATIENCE_MS = 3_000;
 
-function cluster(seed = 1): ReplicaWorld {
-  return new ReplicaWorld(3, seed, {}, true);
-}
-
-function propose(world: ReplicaWorld, command: TransactionalCommand, at = world.elect()) {
+function propose(world: SimReplicas, command: TransactionalCommand, at: NodeId) {
   return world.propose(at, encodeKvCommand(command), 5_000, { feature: 'transactions' });
 }
 
-function apply(world: ReplicaWorld, command: TransactionalCommand): KvCommandReply | null {
-  const answer = propose(world, command);
-  world.until('an answer', () => answer.outcome !== null);
+async function apply(world: SimReplicas, command: TransactionalCommand): Promise<KvCommandReply | null> {
+  const answer = propose(world, command, await world.elect());
+  await world.until('an answer', () => answer.outcome !== null);
   return answer.outcome?.ok === true ? answer.outcome.reply : null;
 }
 
 /** A lease with the key `k`. */
-function leaseWithKey(world: ReplicaWorld): number {
-  const reply = apply(world, { type: 'grant-lease', ttlMs: TTL_MS, request: null });
+async function leaseWithKey(world: SimReplicas): Promise<number> {
+  const reply = await apply(world, { type: 'grant-lease', ttlMs: TTL_MS, request: null });
   const lease = reply?.type === 'lease' ? reply.lease : 0;
   const success = [{ type: 'put' as const, key: `k${lease}`, value: '', lease }];
-  expect(apply(world, { type: 'transaction', compares: [], success, failure: [], request: null })).toMatchObject({
+  expect(await apply(world, { type: 'transaction', compares: [], success, failure: [], request: null })).toMatchObject({
     succeeded: true,
   });
   return lease;
 }
 
-function holders(world: ReplicaWorld, lease: number): number {
+function holders(world: SimReplicas, lease: number): number {
   return world.members.filter(({ replica }) => replica?.machine.get(`k${lease}`)?.lease === lease).length;
 }
 
 describe('a lease of a cluster', () => {
-  it('ends with its keys on all members, and alone', () => {
-    const world = cluster();
-    const lease = leaseWithKey(world);
+  it('ends with its keys on all members, and alone', async () => {
+    const world = new SimReplicas(3);
+    const lease = await leaseWithKey(world);
     const since = world.now;
-    world.until('all to have the key', () => holders(world, lease) === 3);
-    const { revision } = world.replica(world.elect()).machine;
-    world.until('its end', () => holders(world, lease) === 0);
+    await world.until('all to have the key', () => holders(world, lease) === 3);
+    const { revision } = world.replica(await world.elect()).machine;
+    await world.until('its end', () => holders(world, lease) === 0);
     expect(world.now - since).toBeGreaterThan(TTL_MS - 100);
     expect(world.now - since).toBeLessThan(TTL_MS + 100);
-    expect(world.replica(world.elect()).machine.revision).toBe(revision + 1);
-    world.run(10 * TTL_MS);
-    expect(world.replica(world.elect()).machine.leases.size).toBe(0);
+    expect(world.replica(await world.elect()).machine.revision).toBe(revision + 1);
+    await world.run(10 * TTL_MS);
+    expect(world.replica(await world.elect()).machine.leases.size).toBe(0);
   });
 
-  it('gets its full time again from the next leader', () => {
-    const world = cluster();
-    const lease = leaseWithKey(world);
-    world.run(TTL_MS - 300);
-    world.kill(world.elect());
-    world.until('another leader', () => world.leader() !== null);
+  it('gets its full time again from the next leader', async () => {
+    const world = new SimReplicas(3);
+    const lease = await leaseWithKey(world);
+    await world.run(TTL_MS - 300);
+    world.member(await world.elect()).crash();
+    await world.until('another leader', () => world.leader() !== null);
     const since = world.now;
-    world.until('its end', () => holders(world, lease) === 0);
+    await world.until('its end', () => holders(world, lease) === 0);
     expect(world.now - since).toBeGreaterThanOrEqual(TTL_MS);
     expect(world.now - since).toBeLessThan(TTL_MS + 200);
   });
 
-  it('is not kept alive by a leader that is deposed and does not know it', () => {
-    const world = cluster();
-    const lease = leaseWithKey(world);
-    const old = world.elect();
-    world.until('all to have the key', () => holders(world, lease) === 3);
+  it('is not kept alive by a leader that is deposed and does not know it', async () => {
+    const world = new SimReplicas(3);
+    const lease = await leaseWithKey(world);
+    const old = await world.elect();
+    await world.until('all to have the key', () => holders(world, lease) === 3);
     world.isolate(old);
     for (const { id, replica } of world.members) if (id !== old) replica?.peerClosed(old);
-    world.until('another leader', () => world.leader() !== old);
+    await world.until('another leader', () => world.leader() !== old);
     expect(world.replica(old).coreStatus().role).toBe('leader');
     let answer: LeaseKeepAliveOutcome | null = null;
-    world.replica(old).leases.keepAlive([lease], asMillis(world.now + 5_000), (outcome) => {
+    world.replica(old).leases.keepAlive([lease], world.deadline(old, 5_000), (outcome) => {
       answer = outcome;
     });
-    world.until('an answer', () => answer !== null);
+    await world.until('an answer', () => answer !== null);
     expect(answer).toEqual({ ok: false, error: 'NO_QUORUM' });
   });
 
-  it('is granted once all members have reported that they support leases, and refused while one is missing', () => {
-    const world = cluster();
-    const [away] = world.members.filter(({ id }) => id !== world.elect()).map(({ id }) => id) as [NodeId];
-    const early = new ReplicaWorld(3, 1, {}, true);
+  it('is granted once all members have reported that they support leases, and refused while one is missing', async () => {
+    const away = asNodeId('n3');
+    const early = new SimReplicas(3);
     early.isolate(away);
-    const leader = early.elect();
+    const leader = await early.elect();
     const refused = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);
-    early.run(PATIENCE_MS - 100);
+    await early.run(PATIENCE_MS - 100);
     expect(refused.outcome).toBeNull();
-    early.run(200);
+    await early.run(200);
     const detail = `${away} has not reported whether it understands transactions and leases: start it or update it, or remove it first.`;
     expect(refused.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
     const grant = encodeKvCommand({ type: 'grant-lease', ttlMs: TTL_MS, request: null });
     const hurried = early.propose(leader, grant, 1_010, { feature: 'transactions' });
-    early.run(950);
+    await early.run(950);
     expect(hurried.outcome).toEqual({ ok: false, error: 'UPGRADE_NEEDED', detail });
     const waiting = propose(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null }, leader);
-    early.run(1_000);
-    early.cut.clear();
-    early.until('an answer', () => waiting.outcome !== null);
+    await early.run(1_000);
+    early.heal();
+    await early.until('an answer', () => waiting.outcome !== null);
     expect(waiting.outcome).toMatchObject({ ok: true, reply: { type: 'lease' } });
     // From then on all are known to understand them, whether they have told this process or not.
-    for (const { id } of early.members) early.kill(id);
-    for (const { id } of early.members) if (id !== away) early.start(id);
-    expect(apply(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null })).toMatchObject({ type: 'lease' });
+    for (const { id } of early.members) early.member(id).crash();
+    for (const { id } of early.members) if (id !== away) await early.start(id);
+    expect(await apply(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null })).toMatchObject({ type: 'lease' });
   });
 });
 
 /** Keeps a lease alive as a client does: asks each member in turn, and relies on the lease for its time since the call. */
 class LeaseHolder {
-  readonly #world: ReplicaWorld;
+  readonly #world: SimReplicas;
   readonly lease: number;
   reliesUntil: number;
   #next = 0;
 
-  constructor(world: ReplicaWorld, lease: number) {
+  constructor(world: SimReplicas, lease: number) {
     this.#world = world;
     this.lease = lease;
     this.reliesUntil = world.now;
@@ -125,8 +120,10 @@ class LeaseHolder {
 
   keepAlive(): void {
     const calledAt = this.#world.now;
-    const { replica } = this.#world.members[this.#next++ % this.#world.members.length] ?? {};
-    replica?.leases.keepAlive([this.lease], asMillis(calledAt + 1_000), (outcome: LeaseKeepAliveOutcome) => {
+    const member = this.#world.members[this.#next++ % this.#world.members.length];
+    if (member?.replica == null) return;
+    this.#world.cluster.referee.leases.keepAliveArrived(member, this.lease);
+    member.replica.leases.keepAlive([this.lease], this.#world.deadline(member.id, 1_000), (outcome: LeaseKeepAliveOutcome) => {
       const ttlMs = outcome.ok ? (outcome.leases[0]?.ttlMs ?? 0) : 0;
       if (ttlMs > 0) this.reliesUntil = Math.max(this.reliesUntil, calledAt + ttlMs);
     });
@@ -143,21 +140,21 @@ class LeaseHolder {
 describe('whatever happens to the members', () => {
   it.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
     'no lease ends while its holder relies on it, and all end at last (seed %i)',
-    (seed) => {
-      const world = cluster(seed);
+    async (seed) => {
+      const world = new SimReplicas(3, seed);
       const random = createSeededRandom(seed).fork('faults');
-      const holders = [leaseWithKey(world), leaseWithKey(world)].map((lease) => new LeaseHolder(world, lease));
+      const holders = [await leaseWithKey(world), await leaseWithKey(world)].map((lease) => new LeaseHolder(world, lease));
       let relied = 0;
       for (let step = 0; step < 300; step += 1) {
-        const { id, replica } = world.members[random.integer(0, 2)] ?? { id: world.elect(), replica: null };
+        const { id, replica } = world.members[random.integer(0, 2)] ?? { id: await world.elect(), replica: null };
         const fault = random.next();
         if (fault < 0.02) world.isolate(id);
-        else if (fault < 0.06) world.cut.clear();
-        else if (fault < 0.08 && replica !== null) world.kill(id, random.next() < 0.5);
-        else if (fault < 0.12) for (const member of world.members) if (member.replica === null) world.start(member.id);
+        else if (fault < 0.06) world.heal();
+        else if (fault < 0.08 && replica !== null) world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
+        else if (fault < 0.12) for (const member of world.members) member.start();
         for (const holder of holders) if (step < 200 && random.next() < 0.7) holder.keepAlive();
         for (let ms = 0; ms < 100; ms += 10) {
-          world.run(10);
+          await world.run(10);
           for (const holder of holders) {
             if (holder.reliesUntil <= world.now) continue;
             relied += 1;
@@ -166,9 +163,9 @@ describe('whatever happens to the members', () => {
         }
       }
       expect(relied).toBeGreaterThan(100);
-      world.cut.clear();
-      for (const member of world.members) if (member.replica === null) world.start(member.id);
-      world.until('the end of all leases', () => world.members.every(({ replica }) => replica?.machine.leases.size === 0));
+      world.heal();
+      for (const member of world.members) member.start();
+      await world.until('the end of all leases', () => world.members.every(({ replica }) => replica?.machine.leases.size === 0));
     },
   );
 });

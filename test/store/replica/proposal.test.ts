@@ -5,7 +5,7 @@ import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import type { AppendRequest } from '../../../src/store/raft/messages.ts';
 import { type Proposal, toProposal } from '../../../src/store/replica/proposal.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../../src/store/wire/raft-frames.ts';
-import { ReplicaWorld } from '../../support/replica-world.ts';
+import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const put = (value: string, sequence = 1): Proposal =>
   toProposal({ type: 'put', key: 'k', value, request: { session: 1, sequence, acknowledged: 0 } });
@@ -45,19 +45,19 @@ describe('a proposal', () => {
     expect([full, `${full}x`].map((value) => replicate(put(value)).includes('base64'))).toEqual([false, true]);
   });
 
-  it('with a sequence above 48 bits is refused until all members report that they can store it', () => {
-    const world = new ReplicaWorld(3, 1, {}, true);
+  it('with a sequence above 48 bits is refused until all members report that they can store it', async () => {
+    const world = new SimReplicas(3);
     world.isolate(asNodeId('n3'));
-    const leader = world.elect();
-    const outcomeOf = (proposal: Proposal) => {
+    const leader = await world.elect();
+    const outcomeOf = async (proposal: Proposal) => {
       const answer = world.propose(leader, proposal.data, 5_000, proposal);
-      world.until('an answer', () => answer.outcome !== null);
+      await world.until('an answer', () => answer.outcome !== null);
       return answer.outcome;
     };
-    expect(outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
-    expect(outcomeOf(put('', 2 ** 48))).toMatchObject({ error: 'UPGRADE_NEEDED', detail: expect.stringContaining('2^48') });
-    world.cut.clear();
-    expect(outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
+    expect(await outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
+    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ error: 'UPGRADE_NEEDED', detail: expect.stringContaining('2^48') });
+    world.heal();
+    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
   });
 });
 

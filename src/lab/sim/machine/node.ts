@@ -351,7 +351,10 @@ export class SimNode {
           transport.send(message);
         },
       },
-      onDivergence: (found) => found !== null && onDivergence(this, found),
+      onDivergence: (found) => {
+        if (!this.folder.isStranger) own.onDivergence?.(found);
+        if (found !== null) onDivergence(this, found);
+      },
       onEvent: (event) => {
         own.onEvent(event);
         onEvent(id, event);
