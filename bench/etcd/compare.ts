@@ -14,7 +14,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { BENCH_MIXES } from '../../src/ops/commands/program-commands.ts';
+import { BENCH_MIXES } from '../../src/ops/commands/programs/lab.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';

@@ -6,7 +6,7 @@
  */
 
 import { parseChoice } from '../ops/commands/flag.ts';
-import { COMPLETION_SHELLS } from '../ops/commands/program-commands.ts';
+import { COMPLETION_SHELLS } from '../ops/commands/programs/setup.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
 
 const SCRIPTS = {

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { THEME_NAMES } from '../../ops/commands/command.ts';
-import type { ConsoleFlags } from '../../ops/commands/program-commands.ts';
+import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';

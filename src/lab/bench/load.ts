@@ -4,7 +4,7 @@ import { RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
-import type { BENCH_MIXES } from '../../ops/commands/program-commands.ts';
+import type { BENCH_MIXES } from '../../ops/commands/programs/lab.ts';
 import { type BenchmarkMeasurements, BenchmarkRecorder } from './benchmark-recorder.ts';
 import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 

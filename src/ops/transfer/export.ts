@@ -13,7 +13,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
-import { EXPORT_FORMATS } from '../commands/program-commands.ts';
+import { EXPORT_FORMATS } from '../commands/programs/data.ts';
 import { describeWriteError, expandHome } from '../commands/typed-path.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';

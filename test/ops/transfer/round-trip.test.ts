@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
-import { EXPORT_FORMATS } from '../../../src/ops/commands/program-commands.ts';
+import { EXPORT_FORMATS } from '../../../src/ops/commands/programs/data.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { searchSize } from '../../support/search-size.ts';
 import { type FakeCluster, fakeCluster } from '../commands/fake-cluster.ts';

@@ -4,7 +4,7 @@ import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-
 import { LIMITS } from '../../../base/limits.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { findKeyProblem, findValueProblem } from '../../../store/kv/key-order.ts';
-import type { IMPORT_FORMATS } from '../../commands/program-commands.ts';
+import type { IMPORT_FORMATS } from '../../commands/programs/data.ts';
 import type { Remark } from './remarks.ts';
 
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];

@@ -1,0 +1,71 @@
+/** The shell, and the commands that move keys between a cluster and files. */
+
+import { flag } from '../flag.ts';
+import { param, program } from './define.ts';
+
+export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup'] as const;
+export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
+
+export const DATA_PROGRAMS = [
+  program('sh', {
+    cluster: 'any',
+    group: 'data',
+    summary: 'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
+    flags: { command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' } },
+    examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
+    effect: 'reads',
+  }),
+  program('import', {
+    cluster: 'any',
+    params: [
+      param(
+        '<file>',
+        'NDJSON {"key","value"}, JSON, TSV, CSV, .env, .properties, a backup, or a dump of etcdctl or consul; - reads standard input',
+      ),
+    ],
+    group: 'data',
+    summary: 'Import keys from a file. An interrupted import continues where it stopped.',
+    flags: {
+      format: flag.choice("the format (default: detected from the file's name and content)", IMPORT_FORMATS),
+      dryRun: flag.switch('write nothing; show the format, the first records and what would change'),
+      prefix: flag.key('add this prefix to every key'),
+      encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
+      headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
+      keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
+      valueColumn: flag.text('the column with the values (CSV: default value)', 'name'),
+      separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
+      raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
+      inFlight: flag.integer('records that are written at the same time', 1, 256).default(256),
+      transactions: flag.switch('import faster, in transactions of up to 128 records that share a revision'),
+      skipBad: flag.switch('report bad records and continue'),
+      restart: flag.switch('start from the beginning instead of continuing'),
+      deadline: flag.duration('time limit for one write, elections included').default('60s'),
+    },
+    examples: [
+      'import cities.ndjson',
+      'import .env --prefix app/ --dry-run',
+      'import report.csv --encoding gbk --header-rows 2',
+      'import data.tsv --in-flight 8',
+      'import people.csv --key-column id --value-column name',
+      'import <(zcat dump.ndjson.gz)',
+      'import store.backup --endpoints host1:2379',
+    ],
+    effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
+  }),
+  program('export', {
+    cluster: 'any',
+    params: [param('<file>', 'the new file; - writes to standard output')],
+    group: 'data',
+    summary: 'Export all keys to a file, in byte order, as they are at one revision.',
+    flags: {
+      format: flag.choice(
+        "the format (default: detected from the file's name); spreadsheet is CSV whose cells stay text",
+        EXPORT_FORMATS,
+      ),
+      prefix: flag.key('only keys that begin with this'),
+      anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
+    },
+    examples: ['export backup.ndjson', 'export keys.csv --format spreadsheet', 'export - --format tsv --prefix city:'],
+    effect: 'reads',
+  }),
+] as const;

@@ -1,0 +1,75 @@
+/** Commands that save a store, examine its files and bring it back. */
+
+import { revisionFlag } from '../common-args.ts';
+import { flag } from '../flag.ts';
+import { HOST_NAME_FLAG, NODE_FLAGS } from '../node-flags.ts';
+import { param, program } from './define.ts';
+
+export const RECOVERY_PROGRAMS = [
+  program('backup', {
+    cluster: 'any',
+    params: [param('<file>', 'the new file; - is standard output, with --verify standard input')],
+    group: 'backup and recovery',
+    summary: 'Save all keys with their versions at one revision, while writes continue.',
+    flags: {
+      verify: flag.switch('check every byte of a backup; needs no cluster'),
+      rev: revisionFlag('back up an older revision that is still in the history; 0 is the newest'),
+      from: flag.text("save this node's own data, without a quorum; the backup is marked as possibly stale", 'node'),
+    },
+    examples: [
+      'backup monday.backup',
+      'backup rescue.backup --from n2',
+      'backup --verify monday.backup',
+      'backup - | gzip > monday.backup.gz',
+    ],
+    effect: 'reads',
+  }),
+  program('snapshot', {
+    cluster: 'any',
+    params: [{ ...param('<action>', 'save'), choices: ['save'] }, param('<file>', 'the file to write; - is standard output')],
+    group: 'backup and recovery',
+    summary: 'Save and verify a snapshot with leases, users and history (etcd only). Restore it with etcdutl.',
+    examples: ['snapshot save etcd.db --endpoints host1:2379'],
+    effect: 'reads',
+  }),
+  program('restore', {
+    cluster: 'local',
+    params: [
+      param('<file>', 'a backup, or a snapshot from the data folder of a node; - reads standard input'),
+      param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
+    ],
+    group: 'backup and recovery',
+    summary: 'Create a cluster from a backup, on this machine or as one folder per machine.',
+    flags: {
+      node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
+      out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
+      for: flag.choice('with --node: also write the files that run the nodes as services', ['systemd']),
+      hostName: HOST_NAME_FLAG,
+      ...NODE_FLAGS,
+      quota: flag.size('memory for the data, like 512MiB (default: the quota in the backup)'),
+    },
+    examples: [
+      'restore monday.backup 3 --cluster monday',
+      'restore monday.backup --yes',
+      'restore monday.backup --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
+    ],
+    effect: ({ flags }) => (flags.node.length > 0 ? 'reads' : 'irreversible'),
+  }),
+  program('recover', {
+    cluster: 'local',
+    params: [param('[node]', 'the folder of a single node, which becomes a cluster of its own (default: all of --cluster)')],
+    group: 'backup and recovery',
+    summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
+    examples: ['recover --cluster demo', 'recover /etc/raftkv', 'recover --cluster demo --yes'],
+    nodePath: ({ values }) => values.get('node') ?? null,
+    effect: 'irreversible',
+  }),
+  program('inspect', {
+    params: [param('<folder>', 'the folder of a node, or its data folder')],
+    group: 'backup and recovery',
+    summary: 'Show the log, snapshots, term, vote and members of a stopped node, and any damage. Changes nothing.',
+    flags: { entries: flag.integer('how many of the newest entries to print', 0, 1e6).default(5) },
+    examples: ['inspect ~/.local/share/raftkv-tui/default/n1', 'inspect /var/lib/raftkv/data --json --entries 100'],
+    effect: 'reads',
+  }),
+] as const;
