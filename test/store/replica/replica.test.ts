@@ -241,8 +241,8 @@ describe('a replica among others', () => {
     const leader = await world.elect();
     const answer = world.propose(leader, put('a', '1'));
     await world.until('an answer', () => answer.outcome !== null);
-    expect(hasSynced(world.member(leader), put('a', '1'))).toBe(true);
     expect(world.replica(leader).entries(asLogIndex(1), 10).length).toBe(2);
+    expect(hasSynced(world.member(leader), put('a', '1'))).toBe(true);
   });
 
   it('stops for good when its disk fails, and promises nothing any more', async () => {
