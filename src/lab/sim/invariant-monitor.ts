@@ -30,6 +30,11 @@ export interface CheckedAnswer {
 /** Name of the simulation's reference state machine in messages about nodes with different states. */
 const REFERENCE = 'one machine that applies the log once';
 
+interface FoundKeys {
+  readonly kvs: readonly StoredKeyValue[];
+  readonly revision: number;
+}
+
 export class SimInvariantMonitor {
   readonly model: StoreModel;
   readonly leases: LeaseMonitor;
@@ -232,9 +237,19 @@ export class SimInvariantMonitor {
     assert(isSameKv(expected, found), 'a read returns what was there', () => ({ key, seenAt, found, expected }));
   }
 
-  range({ kvs, revision }: { readonly kvs: readonly StoredKeyValue[]; readonly revision: number }, floor: number): void {
-    this.#checkFresh(revision, floor, 'range');
-    const expected = this.model.allAt(revision).filter(({ key }) => key >= SIM_ALL_KEYS_QUERY.start);
+  range(found: FoundKeys, floor: number): void {
+    this.#checkFresh(found.revision, floor, 'range');
+    this.#checkKeys(found, (key) => key >= SIM_ALL_KEYS_QUERY.start);
+  }
+
+  /** A stale read or a backup must return exactly the keys that had this prefix at some committed revision. */
+  checkState(found: FoundKeys, prefix: string): void {
+    assert(found.revision <= this.model.revision, 'a read sees only what is committed', () => found.revision);
+    this.#checkKeys(found, (key) => key.startsWith(prefix));
+  }
+
+  #checkKeys({ kvs, revision }: FoundKeys, isInRange: (key: string) => boolean): void {
+    const expected = this.model.allAt(revision).filter(({ key }) => isInRange(key));
     const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
     assert(same, 'a range returns what was there', () => ({ revision, kvs, expected }));
   }

@@ -10,6 +10,7 @@ import {
   TRANSACTIONS_RAFT_FEATURE,
   WIDE_RAFT_FEATURE,
 } from '../../store/raft/members/features.ts';
+import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
@@ -50,6 +51,8 @@ export interface SimOptions {
   readonly valueUnits: number;
   /** The fault under which the programs (clients/programs) run their last tasks; null: the run has no programs. */
   readonly programs: LastClientFault | null;
+  /** Whether one more client overlaps its writes (clients/bursts). Such a seed also has orderly stops and a full quota. */
+  readonly bursts?: boolean;
   /** The deadline of each call of a caller. */
   readonly attemptMs: number;
   /** Milliseconds after which a simulated client gives up an operation, whose outcome is then unknown to it. */
@@ -124,6 +127,8 @@ export interface SimOptionOverrides {
   readonly folders?: boolean;
   /** Default: some seeds draw one. */
   readonly hardship?: Hardship | null;
+  /** Default: most seeds have bursts. */
+  readonly bursts?: boolean;
   /** Default: some seeds have programs. */
   readonly programs?: LastClientFault | null;
 }
@@ -198,7 +203,18 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return complete(usual, overrides);
+  return addBursts(complete(usual, overrides), overrides);
+}
+
+/** The other seeds keep a store that has never seen a transaction, or one that applies many entries in a turn. */
+function addBursts(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
+  const random = createSeededRandom(options.seed).fork('has bursts');
+  const isDrawn = random.next() < 0.8;
+  if (!(overrides.bursts ?? isDrawn)) return options;
+  // A revision is large if it changes more keys than this.
+  const applySlice = Math.min(options.applySlice, random.integer(2, 6));
+  const quotaBytes = options.quotaBytes === null ? null : options.quotaBytes + USUAL_BURST_BYTES;
+  return { ...options, bursts: true, applySlice, quotaBytes };
 }
 
 function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
@@ -457,6 +473,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       `${options.attemptMs} ms for a call, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of requests disturbed`,
     ],
     ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
+    ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],
     ['reads', `${options.readsAnywhere * 100} % put to any node`],

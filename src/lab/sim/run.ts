@@ -8,14 +8,16 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/linearizability-checker.ts';
-import type { RaftMessage } from '../../store/raft/messages.ts';
+import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
+import type { SnapshotPolicy } from '../../store/replica/snapshotter.ts';
+import { BurstLoad } from './clients/bursts/burst-load.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
 import { SimFaultInjector } from './faults/fault-injector.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
-import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks } from './faults/hardships.ts';
+import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks, writeSteadily } from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
@@ -23,6 +25,7 @@ import { SimCluster } from './machine/cluster.ts';
 import { slowdownOf } from './machine/distances.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimOptions } from './options.ts';
+import { SnapshotMonitor } from './snapshot-monitor.ts';
 import { SimTrace, type SimTraceLine } from './trace.ts';
 
 export interface SimRunOptions {
@@ -102,6 +105,8 @@ class Simulation {
   readonly #injector: SimFaultInjector;
   readonly #workload: SimWorkload;
   readonly #programs: ProgramLoad | null;
+  readonly #bursts: BurstLoad | null;
+  readonly #snapshots: SnapshotMonitor;
   readonly #schedule: readonly ScheduledSimFault[];
   readonly #slowdown: number;
   #progressMs: number | null = null;
@@ -120,14 +125,6 @@ class Simulation {
     const onDown = (node: SimNode, byItself: boolean): void => {
       if (byItself) this.#injector.restartLater(node, SUPERVISOR_MS);
     };
-    const snapshotPolicy = {
-      entries: options.snapshotEntries,
-      logBytes: options.snapshotUnits,
-      share: 0,
-      tailEntries: options.logTail,
-      tailBytes: options.logTailUnits,
-      chunkBytes: 512,
-    };
     const replicaSettings = {
       limits: { snapshotPieceBytes: 700, ...limits },
       applySlice,
@@ -141,7 +138,7 @@ class Simulation {
       latencyMs,
       syncMs,
       segmentBytes,
-      snapshotPolicy,
+      snapshotPolicy: snapshotPolicyOf(options),
       replicaSettings,
     };
     const cluster = new SimCluster({
@@ -152,7 +149,7 @@ class Simulation {
       note,
       onDown,
       onRole: (id, role) => this.#injector.began(id, role),
-      onTurn: (node, status) => this.#injector.afterTurn(node, status),
+      onTurn: (node, status) => this.#afterTurn(node, status),
       onDiskStep: (node, step) => this.#injector.diskStepped(node, step),
     });
     this.#cluster = cluster;
@@ -165,6 +162,14 @@ class Simulation {
     });
     const programs = { cluster, random: random.fork('programs'), slowdown: this.#slowdown, note };
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
+    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), note) : null;
+    this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
+  }
+
+  #afterTurn(node: SimNode, status: RaftStatus): void {
+    this.#snapshots.afterTurn(node, status);
+    this.#injector.afterTurn(node, status);
+    this.#bursts?.afterTurn(node);
   }
 
   async run(): Promise<SimResult> {
@@ -194,6 +199,7 @@ class Simulation {
     this.#cluster.correctNodes();
     this.#workload.calm();
     this.#programs?.calm();
+    this.#bursts?.calm();
     await this.#correctFolders();
     await this.#injectUnhealedFault();
     if (this.#setting.options.lostDisks === 'majority' && (await this.#checkHalt())) return;
@@ -205,6 +211,7 @@ class Simulation {
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
     this.#workload.close();
+    this.#bursts?.close();
     await this.#finishPrograms();
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
     // announced it yet.
@@ -220,6 +227,7 @@ class Simulation {
     await this.#refillAtDistance();
     await this.#endure('slow-disks', slowAllDisks);
     await this.#endure('rot-in-use', rotInUse);
+    await this.#endure('steady-writer', writeSteadily);
   }
 
   /** The cluster replaces outdated folders by itself where it can. An operator stops the other wrong nodes, and later fixes them. */
@@ -376,6 +384,7 @@ class Simulation {
         referee.checkNeverHappened(action.value);
     }
     this.#programs?.checkEnd();
+    this.#bursts?.checkEnd();
     this.#checkHistory();
   }
 
@@ -427,6 +436,17 @@ class Simulation {
       historyChecked: this.#historyChecked,
     };
   }
+}
+
+function snapshotPolicyOf(options: SimOptions): Partial<SnapshotPolicy> {
+  return {
+    entries: options.snapshotEntries,
+    logBytes: options.snapshotUnits,
+    share: 0,
+    tailEntries: options.logTail,
+    tailBytes: options.logTailUnits,
+    chunkBytes: 512,
+  };
 }
 
 function describeOperation({ action, callMs, result }: SimHistoryOperation): string {

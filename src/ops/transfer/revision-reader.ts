@@ -31,7 +31,7 @@ export type Pages = () => AsyncIterable<RangeResult>;
 export async function copyRevision<T>(
   kv: KvClient,
   selection: Selection,
-  target: ExportTarget,
+  target: Pick<ExportTarget, 'restart'>,
   write: (pages: Pages) => Promise<T>,
 ): Promise<T> {
   const copy = async (attempt: number): Promise<T> => {

@@ -44,7 +44,7 @@ describe('a kept seed', () => {
     '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
     async (file) => {
       const { seed, overrides, schedule } = read(file);
-      const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, ...overrides };
+      const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
       const options = generateSimOptions(seed, chosen);
       const shrunk = schedule === null ? [] : [{ options, schedule }];
       for (const setting of searchCases([...shrunk, { options }], shrunk)) {

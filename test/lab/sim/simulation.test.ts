@@ -4,7 +4,7 @@ import { SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
 import { randomFaultSchedule } from '../../../src/lab/sim/faults/nemesis.ts';
 import { generateSimOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
 import { type SimResult, simulateCluster } from '../../../src/lab/sim/run.ts';
-import { RUNS_FULL_SEARCHES, searchCases, searchSize } from '../../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
 
 const SEEDS = searchSize(40, 3);
 
@@ -54,7 +54,9 @@ describe('a simulated cluster', () => {
 
   it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();
-    for (const seed of searchCases([1, 2, 3, 4, 5, 6], [1, 3, 6])) {
+    const names = ['transaction true', 'transaction false', 'grant-lease', 'keep-alive', 'revoke-lease', 'compact'];
+    const listRare = (): readonly string[] => names.filter((name) => (done.get(name) ?? 0) <= 5);
+    for (let seed = 1; seed <= 12 && (seed <= searchSize(6, 3) || listRare().length > 0); seed += 1) {
       // A hardship begins when the load is over. The first test has those of these seeds.
       const { failure, figures, operations } = await simulateOnce(
         generateSimOptions(seed, { transactions: true, hardship: null }),
@@ -66,8 +68,7 @@ describe('a simulated cluster', () => {
         if (result.outcome === 'ok') done.set(name, (done.get(name) ?? 0) + 1);
       }
     }
-    for (const name of ['transaction true', 'transaction false', 'grant-lease', 'keep-alive', 'revoke-lease', 'compact'])
-      expect(done.get(name), name).toBeGreaterThan(5);
+    expect(listRare()).toEqual([]);
   }, 60_000);
 
   it.each([1, 2, 9])(

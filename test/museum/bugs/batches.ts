@@ -25,4 +25,30 @@ export const BATCH_BUGS: readonly Bug[] = [
     edits: [{ file: 'store/replica/batch-gate.ts', find: 'return { ...message, entries: [] };', replace: 'return message;' }],
     caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > that node gets a snapshot' },
   },
+  {
+    name: 'batch-passes-a-refused-write',
+    title: 'A write of a batch is appended although the write that it must follow was refused',
+    source: 'decision 19: each write is checked by itself',
+    edits: [
+      {
+        file: 'store/replica/call-queue.ts',
+        find: 'includesWrite(this.#entry, session, sequence) ||',
+        replace: 'this.#entry.length > 0 ||',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
+  },
+  {
+    name: 'quota-refuses-a-whole-batch',
+    title: 'A batch with one put beyond the quota is reported as refused, although its deletes are applied',
+    source: 'decision 19: each write keeps its own error',
+    edits: [
+      {
+        file: 'store/net/api/batch-api.ts',
+        find: 'if (!(error instanceof RpcError)) throw error;',
+        replace: "if (!(error instanceof RpcError) || error.kind === 'STORAGE_FULL') throw error;",
+      },
+    ],
+    caught: { by: 'simulation', breaks: /definitely refused never happens/, bursts: true },
+  },
 ];

@@ -66,4 +66,30 @@ export const CLIENT_BUGS: readonly Bug[] = [
     ],
     caught: { by: 'simulation', breaks: /in the order of its calls/, programs: 'none' },
   },
+  {
+    name: 'put-overtakes-a-range-delete',
+    title: 'A put does not wait for an earlier delete of a range that contains its key',
+    source: "the order of a client's writes",
+    edits: [
+      {
+        file: 'client/write/write-order.ts',
+        find: 'points.some(isInWay) || spans.some(isInWay)',
+        replace: 'spans.some(isInWay)',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
+  },
+  {
+    name: 'failed-write-breaks-the-order',
+    title: 'When a write fails, the later ones forget the earlier writes that it was waiting for',
+    source: "the order of a client's writes",
+    edits: [
+      {
+        file: 'client/write/write-order.ts',
+        find: '        dependent.blockers.add(blocker);\n        blocker.dependents.add(dependent);\n',
+        replace: '',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
+  },
 ];

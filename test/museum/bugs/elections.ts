@@ -315,4 +315,21 @@ export const ELECTION_BUGS: readonly Bug[] = [
     ],
     caught: { by: 'recovery', seeds: 300 },
   },
+  {
+    name: 'vote-compares-committed-entries',
+    title: 'A voter asks only that the candidate has the entries that it knows to be committed',
+    source: 'Raft \u00a75.4.1',
+    edits: [
+      {
+        file: 'store/raft/roles/voting.ts',
+        find: "if (!state.log.isCovered(request.last)) return 'log-behind';",
+        replace: "if (request.last.index < state.commitIndex) return 'log-behind';",
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks:
+        /holds everything committed|^all commit the same|^a leader of a later term|agrees with what is committed|^what is committed is never truncated/,
+    },
+  },
 ];

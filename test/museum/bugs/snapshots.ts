@@ -300,4 +300,17 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: { by: 'simulation', breaks: OTHER_STATE },
   },
+  {
+    name: 'snapshot-waits-for-an-idle-disk',
+    title: 'A snapshot waits until the disk has every applied entry, which a steady writer prevents',
+    source: 'release 0.5.0',
+    edits: [
+      {
+        file: 'store/replica/snapshotter.ts',
+        find: 'if (!this.#isTaking) this.#pinIfDue',
+        replace: 'if (!this.#isTaking && appliedIndex <= log.durableIndex) this.#pinIfDue',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /a snapshot that is due is taken/, hardship: 'steady-writer' },
+  },
 ];

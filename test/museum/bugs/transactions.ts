@@ -62,4 +62,30 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     ],
     caught: { by: 'simulation', breaks: OTHER_ANSWER, transactions: true },
   },
+  {
+    name: 'snapshot-in-a-large-revision',
+    title: 'A snapshot contains a large revision, but has the index of the entry before it',
+    source: 'decision 20: new snapshots wait',
+    edits: [
+      {
+        file: 'store/replica/replica.ts',
+        find: 'hasFinishedStart && !this.#state.hasUnfinishedEntry',
+        replace: 'hasFinishedStart',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /same applied index is the same state/, bursts: true },
+  },
+  {
+    name: 'stale-read-of-half-a-revision',
+    title: 'A stale read sees only the keys that a large revision has changed so far',
+    source: 'decision 20: no reader sees half a revision',
+    edits: [
+      {
+        file: 'store/kv/machine.ts',
+        find: 'this.finishRevision();\n    return readCurrentRange(',
+        replace: 'return readCurrentRange(',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /a range returns what was there/, bursts: true },
+  },
 ];

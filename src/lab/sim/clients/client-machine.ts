@@ -5,6 +5,7 @@ import { type ClientOptions, ClusterClient } from '../../../client/cluster-clien
 import type { NodeConnection, NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
 import type { Runtime } from '../../../client/runtime.ts';
+import { unreachableNode } from '../../../store/net/connect.ts';
 import { SimClock } from '../machine/clock.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../machine/host.ts';
@@ -23,6 +24,8 @@ export class ClientMachine {
   readonly simProcess: SimProcess;
   readonly runtime: Runtime;
   readonly dial: NodeDialer;
+  /** A node to which a firewall rejects this machine's connections. */
+  blockedNode: string | null = null;
   readonly #cluster: SimCluster;
 
   constructor(cluster: SimCluster, name: string, random: RandomSource) {
@@ -32,6 +35,8 @@ export class ClientMachine {
     this.runtime = { clock: this.simProcess.clock, random: () => random.next(), warn: () => {} };
     const dial = createNodeDialer(cluster.network.ports.dialHostOf(this.simProcess));
     this.dial = async (options) => {
+      if (this.blockedNode !== null && options.url === simUrlOf(this.blockedNode))
+        throw unreachableNode(options.url, 'a firewall rejects it');
       const connection = await dial(options);
       if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true) return connection;
       // The reference model knows only one history, so it could not judge the answers of this node.

@@ -59,6 +59,11 @@ export class SharedClient {
     this.#isCalm = true;
   }
 
+  /** Aborts a call once the client has seen the refusal that an observer has just got. Before that, its outcome would be unknown. */
+  giveUp(call: AbortController): void {
+    this.#options.cluster.queue.after(0, () => call.abort());
+  }
+
   /** Calls `begin` at once, or with the next burst. A burst is one event, and so one turn of the client's event loop. */
   whenDue(begin: () => void): void {
     const { burstMs, cluster } = this.#options;

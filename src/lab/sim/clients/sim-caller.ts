@@ -179,7 +179,7 @@ export class SimCaller {
       onRefused: (request, { kind, outcome }) => {
         if (this.#current !== operation || operation.sent?.request !== request) return;
         if (kind === 'SESSION_EXPIRED') cluster.referee.sessionExpired(request);
-        if (outcome === 'definite' && random.next() < this.#behaviour.meekness) givenUp.abort();
+        if (outcome === 'definite' && random.next() < this.#behaviour.meekness) this.#options.client.giveUp(givenUp);
       },
     };
   }

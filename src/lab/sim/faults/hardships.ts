@@ -4,16 +4,21 @@
  */
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import { encodeKvCommand } from '../../../store/kv/command-text.ts';
 import type { SimCluster } from '../machine/cluster.ts';
-import type { SimNode } from '../machine/node.ts';
+import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
+import { DUE_SNAPSHOT, isWorkingOnSnapshot } from '../snapshot-monitor.ts';
 
-export const HARDSHIPS = ['slow-disks', 'full-disks', 'rot-in-use'] as const;
+export const HARDSHIPS = ['slow-disks', 'full-disks', 'rot-in-use', 'steady-writer'] as const;
 export type Hardship = (typeof HARDSHIPS)[number];
 
 const SHARE_OF_EACH = 0.06;
 /** As on a throttled cloud volume. */
 const SLOW_MS = [100, 200] as const;
 const MAX_FULL_MS = 12_000;
+/** Much shorter than an operation of a slow disk. */
+const WRITE_EVERY_MS = 25;
+const STEADY_MS = 500;
 const RESTART_MS = 500;
 const FILES_OF_SNAPSHOTS = /^\/data\/snap\//;
 
@@ -76,6 +81,29 @@ export async function rotInUse({ cluster, expect, note, random }: HardshipContex
   cluster.replaceDisk(follower);
   cluster.queue.after(RESTART_MS, () => follower.start());
   await expect('a leader with a damaged file fills a new disk', () => cluster.hasConverged());
+}
+
+/** One disk never catches up with a steady writer, and a snapshot becomes due there. Call it when the load is over. */
+export async function writeSteadily({ cluster, expect, note, random }: HardshipContext): Promise<void> {
+  const slow = cluster.voters[random.integer(0, cluster.voters.length)];
+  if (slow === undefined || !hasSpareVoter(cluster)) return;
+  note(slow.id, 'has a slow disk under a steady writer');
+  slow.disk.slow([SLOW_MS[0], SLOW_MS[0]]);
+  const command = encodeKvCommand({ type: 'delete', key: 'Absent', request: null });
+  let isWriting = true;
+  const write = (): void => {
+    if (!isWriting) return;
+    const leader = cluster.leader();
+    leader?.replica?.propose(command, simDeadlineFromNow(leader.clock, STEADY_MS), () => {});
+    cluster.queue.after(WRITE_EVERY_MS, write);
+  };
+  write();
+  await cluster.pass(STEADY_MS);
+  slow.replica?.requestSnapshot();
+  await expect(DUE_SNAPSHOT, () => isWorkingOnSnapshot(slow));
+  isWriting = false;
+  slow.disk.slow(null);
+  await expect('healed nodes become equal', () => cluster.hasConverged());
 }
 
 function hasSpareVoter({ isSettled, voters }: SimCluster): boolean {

@@ -5,6 +5,7 @@ import type { RandomSource } from '../../../base/random.ts';
 import { createSimNodeIds } from '../machine/node-settings.ts';
 import type { SimOptions } from '../options.ts';
 import { drawAimedFaults } from './aimed-faults.ts';
+import { drawBurstFaults } from './burst-faults.ts';
 import { randomFault, type ScheduledSimFault } from './faults.ts';
 import { FaultRandomizer } from './kinds/fault-randomizer.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
@@ -53,7 +54,8 @@ export function randomFaultSchedule(options: SimOptions, random: RandomSource): 
   const all = options.leases === null ? changing : isolateSlowLeader(changing, options.differences, options.seconds);
   const aimed = drawAimedFaults(options, draw, endMs);
   const spaceErrors = randomSpaceErrors(options.nodes, endMs, random.fork('space errors'));
-  return [...all, ...aimed, ...spaceErrors, ...drawFolderFaults(options.folders, draw, endMs)].toSorted(
+  const forBursts = options.bursts ? drawBurstFaults(options, endMs, random.fork('bursts')) : [];
+  return [...all, ...forBursts, ...aimed, ...spaceErrors, ...drawFolderFaults(options.folders, draw, endMs)].toSorted(
     (a, b) => a.atMs - b.atMs,
   );
 }

@@ -40,6 +40,7 @@ const LEADER_WINDOWS = {
     return behind.length > 0 && 2 * (behind.length + 1) >= voters.length;
   },
   'full-quota': ({ isQuotaFull }) => isQuotaFull,
+  'large-revision': ({ replica }) => replica.machine.hasUnfinishedRevision,
   'expiring-lease': ({ replica: { leases, machine } }) =>
     leases.isCounting && [...machine.leases.keys()].some((lease) => leases.remainingMs(lease) === null),
 } satisfies Record<string, (leader: LeaderView) => boolean>;

@@ -85,6 +85,7 @@ export class SimNode {
   /** Set while an operator starts the node with --new-cluster: until a process has served. */
   #firstStart: { readonly campaignsAtOnce: boolean } | null = null;
   #life = 0;
+  #stoppingLife: number | null = null;
   #isDisabled = false;
   #process: SimProcess | null = null;
   #started: Promise<RunningNode> | null = null;
@@ -208,10 +209,14 @@ export class SimNode {
     this.#started.catch((error: Error) => this.#inPromise(self, () => this.#refuse(error)));
   }
 
-  /** Does what SIGTERM does to a node that is up: it finishes its calls, and then its process ends. */
+  /** Does what SIGTERM does to a node that is up: it finishes its calls and closes its files, and then its process ends. */
   async terminate(): Promise<void> {
     const life = this.#life;
-    await (await this.#started)?.drain();
+    if (this.#stoppingLife === life) return;
+    this.#stoppingLife = life;
+    const running = await this.#started;
+    await running?.drain();
+    if (life === this.#life) await running?.stop().catch((error: Error) => life === this.#life && this.#fatal(error));
     if (life === this.#life) this.crash('stopped');
   }
 

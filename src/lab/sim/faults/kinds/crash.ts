@@ -31,6 +31,21 @@ export const SIM_PROCESS_FAULTS = {
     },
   }),
 
+  /** The node gets SIGTERM. Its supervisor kills it if it still runs after `killMs`. */
+  stop: defineSimNodeFault<SimCrashOptions & { readonly killMs: number }>({
+    inject: (node, { downMs, killMs }, { cluster, later }) => {
+      if (node.state !== 'up') return;
+      const { life } = node;
+      const restart = (): void => later(downMs, () => node.start());
+      node.terminate().then(restart, (error: unknown) => cluster.queue.fail(error));
+      later(killMs, () => {
+        if (node.life !== life) return;
+        node.crash('killed while it stops');
+        restart();
+      });
+    },
+  }),
+
   /** The process ends just before a disk operation, after `steps` more operations on `file` have succeeded. */
   'crash-point': defineSimNodeFault<
     SimCrashOptions & { readonly file: SimCrashPointFileKind; readonly steps: number; readonly power: boolean }

@@ -99,6 +99,17 @@ export const SIM_DISK_FAULTS = {
 
   snapshot: defineSimNodeFault<SimDiskFaultOptions>({ inject: ({ replica }) => replica?.requestSnapshot() }),
 
+  /** All nodes get a quota that the data of this node exceed a little, so that deletes and puts cross it. */
+  'tight-quota': defineSimNodeFault<SimDiskFaultOptions & { readonly forMs: number }>({
+    inject: ({ replica }, { forMs }, { cluster, later }) => {
+      const setQuota = (bytes: number | null): void => {
+        for (const node of cluster.nodes.values()) node.setQuota(bytes);
+      };
+      setQuota(Math.max(1, Math.floor(0.8 * (replica?.machine.dataBytes ?? 0))));
+      later(forMs, () => setQuota(null));
+    },
+  }),
+
   'sync-error': defineWriteError('sync'),
   'write-error': defineWriteError('write'),
 
