@@ -65,6 +65,7 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
   let longest = 0;
   const timed = {
     counts: cut.counts,
+    usesBinaryKeys: cut.usesBinaryKeys,
     history: cut.history,
     next: () => {
       const begun = performance.now();

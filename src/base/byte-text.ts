@@ -10,7 +10,7 @@ export { isAscii as isAsciiArray, isUtf8 };
 
 const FIRST_ESCAPE = 0xdc80;
 const LAST_ESCAPE = 0xdcff;
-const ESCAPE_BASE = 0xdc00;
+export const ESCAPE_BASE = 0xdc00;
 const REPLACEMENT = 0xfffd;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -24,6 +24,21 @@ const SINGLE_JSON_BYTES = new Uint8Array(256)
 
 export function isNonUtf8ByteText(text: string): boolean {
   return !text.isWellFormed();
+}
+
+/** Whether `bytesToText` can return this string. Any other would share its bytes with one that it does return. */
+export function isByteText(text: string): boolean {
+  return text.isWellFormed() || bytesToText(encodeWithEscapes(text)) === text;
+}
+
+/** Whether the unit at `offset` stands for one byte, and is not the second half of a character. */
+export function isEscapedByteAt(text: string, offset: number): boolean {
+  const unit = text.charCodeAt(offset);
+  return unit >= FIRST_ESCAPE && unit <= LAST_ESCAPE && (text.charCodeAt(offset - 1) & 0xfc00) !== 0xd800;
+}
+
+export function byteTextLength(text: string): number {
+  return text.isWellFormed() ? Buffer.byteLength(text) : encodeWithEscapes(text).length;
 }
 
 export function bytesToText(bytes: Uint8Array): string {
@@ -93,7 +108,7 @@ export function measureByteText(bytes: Uint8Array): ByteTextSize {
 }
 
 function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 function decodeWithEscapes(bytes: Uint8Array): string {

@@ -1,6 +1,7 @@
 /** Schemas of single values that RPC methods, fault plans and recordings share. */
 import { z } from 'zod';
 import type { LogIndex, Millis, NodeId, Revision, Term, WallClockTime } from './brand.ts';
+import { byteTextLength, isByteText } from './byte-text.ts';
 import type { ErrorKind } from './errors.ts';
 import { LIMITS } from './limits.ts';
 
@@ -43,21 +44,27 @@ function textProblem(text: string, limitBytes: number): Problem | null {
   return null;
 }
 
+/** In a key, lone surrogates may stand for bytes that are not UTF-8. */
+function keyProblem(key: string, limitBytes: number): Problem | null {
+  if (key.length > limitBytes || key.isWellFormed() || !isByteText(key)) return textProblem(key, limitBytes);
+  return byteTextLength(key) > limitBytes ? { kind: 'TOO_LARGE', message: `is over ${limitBytes} bytes` } : null;
+}
+
 /** Well-formed Unicode of at most `limitBytes` in UTF-8. Too long and malformed text give different error kinds. */
-export function createBoundedTextSchema(limitBytes: number): z.ZodString {
+export function createBoundedTextSchema(limitBytes: number, findProblem: typeof textProblem = textProblem): z.ZodString {
   return z.string().check((context) => {
-    const problem = textProblem(context.value, limitBytes);
+    const problem = findProblem(context.value, limitBytes);
     if (problem === null) return;
     context.issues.push({ code: 'custom', input: context.value, message: problem.message, params: { kind: problem.kind } });
   });
 }
 
-export const kvKeySchema = createBoundedTextSchema(LIMITS.keyBytes)
+export const kvKeySchema = createBoundedTextSchema(LIMITS.keyBytes, keyProblem)
   .min(1, 'is empty')
-  .describe(`Well-formed Unicode, 1 to ${LIMITS.keyBytes} bytes of UTF-8.`);
+  .describe(`1 to ${LIMITS.keyBytes} bytes. A byte that is not UTF-8 is U+DC00 plus that byte.`);
 /** Schema for a bound of a key range: like a key, but may be empty, which sorts before all keys. */
-export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.rangeBoundBytes).describe(
-  `Well-formed Unicode, up to ${LIMITS.rangeBoundBytes} bytes of UTF-8; keys are ordered by their UTF-8 bytes.`,
+export const keyRangeBoundSchema = createBoundedTextSchema(LIMITS.rangeBoundBytes, keyProblem).describe(
+  `Up to ${LIMITS.rangeBoundBytes} bytes, written like a key; keys are ordered by their bytes.`,
 );
 export const kvValueSchema = createBoundedTextSchema(LIMITS.valueBytes).describe(
   `Well-formed Unicode, up to ${LIMITS.valueBytes} bytes of UTF-8.`,

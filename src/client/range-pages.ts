@@ -30,11 +30,12 @@ export async function* readRangePages(
   pageRows: number = LIMITS.rangeRows,
   isPinned = options.consistency !== 'stale',
 ): AsyncGenerator<RangeResult> {
-  let { start, end } = toKeyBounds(query);
+  // The node resolves the prefix. Its end may be binary, which an older node refuses as a bound.
+  let { start = '', end = null } = query;
   let left = query.limit === undefined || query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
   let reading = options;
   while (left > 0) {
-    const page = await kv.range({ ...query, prefix: null, start, end, limit: Math.min(left, pageRows) }, reading);
+    const page = await kv.range({ ...query, start, end, limit: Math.min(left, pageRows) }, reading);
     yield page;
     const last: KeyValue | undefined = page.kvs.at(-1);
     left -= page.kvs.length;

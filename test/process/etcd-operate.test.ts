@@ -155,7 +155,6 @@ describe('etcd', needs('etcd'), () => {
     ])
       expect((await rk(...args)).exit).toBe(0);
     expect((await rk('export', '-', '--format', 'tsv')).err).toMatch(/not text/);
-    expect(await run('restore', backup, '1')).toMatchObject({ exit: 2, err: expect.stringContaining('not UTF-8') });
 
     const target = await etcdWith({ snapshots: [snapshot] });
     expect(await dump(target)).toEqual(expected);

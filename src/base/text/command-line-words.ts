@@ -1,5 +1,6 @@
 /** Splits a typed command into words, with quotes, escapes and unquoted JSON. */
 import { isUtf8 } from 'node:buffer';
+import { ESCAPE_BASE } from '../byte-text.ts';
 import { UsageError } from '../usage-error.ts';
 
 export interface CommandLineWord {
@@ -155,7 +156,9 @@ function readEscape(line: string, start: number): { text: string; end: number } 
   }
   if (match[2] !== undefined) return readJsonEscape(line, start, Number.parseInt(match[2], 16));
   const code = Number.parseInt(match[1] ?? '', 16);
-  return { text: characterOf(code, start), end: start + match[0].length };
+  // Keys are shown with these escapes for their bytes that are not UTF-8.
+  const isByte = code >= ESCAPE_BASE + 0x80 && code <= ESCAPE_BASE + 0xff;
+  return { text: isByte ? String.fromCharCode(code) : characterOf(code, start), end: start + match[0].length };
 }
 
 /** Reads `\uXXXX`, or two of them if they are a surrogate pair. */
@@ -171,7 +174,7 @@ function characterOf(code: number, column: number): string {
   if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) {
     throw new UsageError(`U+${code.toString(16).toUpperCase()} is not a character`, {
       column,
-      next: 'keys and values are well-formed Unicode',
+      next: 'write a byte that is not UTF-8 as \\u{dc80} to \\u{dcff}',
     });
   }
   return String.fromCodePoint(code);

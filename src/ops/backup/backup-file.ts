@@ -23,19 +23,13 @@ export function loadBackupFile(
   input: NodeJS.ReadableStream,
 ): Promise<{ readonly machine: KvMachine; readonly description: BackupDescription }> {
   const restorer = new SnapshotRestorer();
-  const verifier: BackupVerifier = new BackupVerifier((chunk) => {
-    if (!verifier.hasBinaryKeys) restorer.add(chunk);
-  });
+  const verifier = new BackupVerifier((chunk) => restorer.add(chunk));
   return readBackupFile(
     path,
     input,
     (bytes) => verifier.push(bytes),
     () => {
       const description = verifier.end();
-      if (verifier.hasBinaryKeys)
-        throw new UsageError('this backup of etcd has keys that are not UTF-8, which this store cannot hold', {
-          next: 'import loads it into etcd, and import --skip-bad loads the other keys into this store',
-        });
       const { keys, sessions, stateHash: hash } = description;
       return { machine: restorer.finish({ keys, sessions, hash }), description };
     },

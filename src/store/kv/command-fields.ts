@@ -1,3 +1,4 @@
+import { isByteText } from '../../base/byte-text.ts';
 import { bytesOf, isBinary, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
 /** Length and text. Bytes that are not UTF-8 become `- `, a length and base64. */
@@ -18,10 +19,13 @@ const LONGEST_NUMBER = String(Number.MAX_SAFE_INTEGER).length;
 /** Reads the fields of a command from its third character on. After an invalid field, all others are invalid too. */
 export class CommandFields {
   readonly #text: string;
+  readonly #allowsBytes: boolean;
   #at = 2;
   #failed = false;
 
-  constructor(text: string) {
+  /** With `allowsBytes`, lone surrogates may stand for bytes that are not UTF-8. */
+  constructor(text: string, allowsBytes = false) {
+    this.#allowsBytes = allowsBytes;
     this.#text = text;
   }
 
@@ -107,7 +111,7 @@ export class CommandFields {
     const taken = this.#text.slice(this.#at, end);
     this.#at = end;
     // A wrong length in an encoded command can cut a surrogate pair in half. Such a text is invalid.
-    return taken.isWellFormed() ? taken : this.#fail();
+    return taken.isWellFormed() || (this.#allowsBytes && isByteText(taken)) ? taken : this.#fail();
   }
 
   rest(): string | null {

@@ -12,18 +12,30 @@
  *     k <request> <revision>                                         compact
  *     e <request> ...                                                etcd-transaction (transaction-text.ts)
  *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
+ *     u <request> ...                                                etcd-transaction that may delete any number of keys
  *
  * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release 0.1.0 cannot
- * read the last six commands, nor 0.2.0 the last two; each of their numbers ends with a space. batch-text.ts puts several
- * commands into one entry.
+ * read the last seven commands, 0.2.0 the last three, and 0.5.0 the last one; each of their numbers ends with a space.
+ * batch-text.ts puts several commands into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
  */
 import { asRevision } from '../../base/brand.ts';
+import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';
 import type { KvCommand, SessionRequestId } from './commands.ts';
 import { decodeEtcdTransactionBody, decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
 
 /** The values of `put` and `cas` must be UTF-8; only a transaction can write other bytes. */
 export function encodeKvCommand(command: KvCommand): string {
+  const text = commandText(command);
+  return text.isWellFormed() ? text : wrapBinaryKeys(text);
+}
+
+/** Whether a log entry has binary keys or an unbounded delete, which releases up to 0.5.0 would skip. */
+export function needsAnyKeysFeature(entry: string): boolean {
+  return hasBinaryKeys(entry) || entry.startsWith('u ');
+}
+
+function commandText(command: KvCommand): string {
   if (command.type === 'open-session') return 'o';
   const request = requestText(command.request);
   switch (command.type) {
@@ -38,7 +50,7 @@ export function encodeKvCommand(command: KvCommand): string {
     case 'transaction':
       return `t ${request} ${encodeTransactionBody(command)}`;
     case 'etcd-transaction':
-      return `e ${request} ${encodeTransactionBody(command)}`;
+      return `${command.isUnbounded === true ? 'u' : 'e'} ${request} ${encodeTransactionBody(command)}`;
     case 'grant-lease':
       return command.alias === undefined ? `g ${request} ${command.ttlMs} ` : `a ${request} ${command.ttlMs} ${command.alias} `;
     case 'revoke-lease':
@@ -55,12 +67,14 @@ function requestText(request: SessionRequestId | null): string {
 /**
  * Decodes the text of a log entry to a key-value command. Returns null, and never throws, for text that `encodeKvCommand` does
  * not write. Sizes are not checked, so that log entries keep their meaning when a limit changes. The value shares memory with
- * `text`, which the log holds anyway. The key is a copy, since the store keeps it after the value was replaced.
+ * `entry`, which the log holds anyway. The key is a copy, since the store keeps it after the value was replaced.
  */
-export function decodeKvCommand(text: string): KvCommand | null {
+export function decodeKvCommand(entry: string): KvCommand | null {
+  const isWrapped = hasBinaryKeys(entry);
+  const text = isWrapped ? unwrapBinaryKeys(entry) : entry;
   if (text === 'o') return { type: 'open-session' };
-  if (text[1] !== ' ') return null;
-  const fields = new CommandFields(text);
+  if (text?.[1] !== ' ') return null;
+  const fields = new CommandFields(text, isWrapped);
   const session = fields.number();
   const sequence = fields.number();
   const acknowledged = fields.number();
@@ -77,6 +91,10 @@ export function decodeKvCommand(text: string): KvCommand | null {
       return decodeTransactionBody(fields, request);
     case 'e':
       return decodeEtcdTransactionBody(fields, request);
+    case 'u': {
+      const command = decodeEtcdTransactionBody(fields, request);
+      return command && { ...command, isUnbounded: true };
+    }
     case 'a': {
       const command = { type: 'grant-lease', ttlMs: fields.number(), alias: fields.int64(), request } as const;
       return fields.isComplete && command.alias !== '0' ? command : null;

@@ -115,6 +115,8 @@ export type EtcdStep = EtcdOperation | (EtcdTransaction & { readonly type: 'nest
 /** A transaction with all that etcd's API allows. On a store of revision 0 it first creates the empty revision 1, as etcd has. */
 export interface EtcdTransactionCommand extends EtcdTransaction {
   readonly type: 'etcd-transaction';
+  /** Whether it may change more than LIMITS.changesPerRevision keys. */
+  readonly isUnbounded?: true;
   readonly request: SessionRequestId | null;
 }
 

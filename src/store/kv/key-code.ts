@@ -6,8 +6,13 @@
  * - If B and C have different codes relative to A, then B has the smaller one, and C keeps its code relative to B.
  * - If they have the same code, they are equal before its group, and the rest of their text must be compared.
  * - The code of C relative to A is the larger of the code of B relative to A and the code of C relative to B.
+ *
+ * These rules need keys with the same first units to be neighbours. A byte that is not UTF-8 breaks that: C3 A9, which is one
+ * character, lies between C3 61 and C3 FF. Such a byte and the rest of its key therefore count as a single unit.
  */
-import { rankOfUnit } from './key-order.ts';
+
+import { ESCAPE_BASE, isEscapedByteAt } from '../../base/byte-text.ts';
+import { compareKeysFrom } from './key-order.ts';
 
 const GROUP_UNITS = 3;
 const UNIT_BITS = 7;
@@ -40,12 +45,15 @@ export function offsetOfKeyCode(code: number): number {
 export function firstDifference(a: string, b: string, from: number): number {
   const end = Math.min(a.length, b.length);
   let offset = from;
-  while (offset < end && a.charCodeAt(offset) === b.charCodeAt(offset)) offset += 1;
+  for (; offset < end; offset += 1) {
+    const unit = a.charCodeAt(offset);
+    if (unit !== b.charCodeAt(offset)) break;
+    if (unit > ESCAPE_BASE && isEscapedByteAt(a, offset)) return a === b ? end : offset;
+  }
   return offset;
 }
 
 /** Whether `a` sorts before `b`, given their first difference. */
 export function isBeforeAt(a: string, b: string, offset: number): boolean {
-  if (offset === b.length) return false;
-  return offset === a.length || rankOfUnit(a.charCodeAt(offset)) < rankOfUnit(b.charCodeAt(offset));
+  return compareKeysFrom(a, b, offset) < 0;
 }

@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { KeyVersion, ReadonlyRevisionHistory } from './history.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
-import { DEFAULT_RANGE_LIMITS, maxJsonStringBytes, type RangeLimits, responseBytes } from './range.ts';
+import { DEFAULT_RANGE_LIMITS, maxJsonKeyBytes, type RangeLimits, responseBytes } from './range.ts';
 
 export interface KeyHistoryQuery {
   readonly key: string;
@@ -39,7 +39,7 @@ export function readKeyHistory(
   let bytes = 0;
   let more = false;
   for (const version of history.versionsOf(key, now, before)) {
-    bytes += version.type === 'put' ? responseBytes(version.kv) : maxJsonStringBytes(key);
+    bytes += version.type === 'put' ? responseBytes(version.kv) : maxJsonKeyBytes(key);
     more = versions.length >= maxRows || (bytes > limits.bytes && versions.length > 0);
     if (more) break;
     versions.push(version);

@@ -1,7 +1,9 @@
 /**
- * Compares and validates keys. They are ordered by their UTF-8 bytes, which is the order of their code points. Keys and
- * values are validated before they are proposed.
+ * Compares and validates keys. A key is any bytes, held as a string (base/byte-text.ts). Keys are ordered by their bytes, which for
+ * text is the order of its code points. Keys and values are validated before they are proposed.
  */
+
+import { bytesToText, byteTextLength, isByteText, isEscapedByteAt, textToBytes } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { bisect } from '../../base/numbers.ts';
 
@@ -15,26 +17,38 @@ const DISPUTED_UNIT = /[\ud800-\uffff]/;
 /** From this length on, a regular expression and `<` are faster than a loop. */
 const LONG_KEY_UNITS = 32;
 
-/** Compares by UTF-8 bytes. Strings with lone surrogates also have a consistent order. */
 export function compareKeys(a: string, b: string): number {
   if (a === b) return 0;
   const shared = Math.min(a.length, b.length);
-  if (shared > LONG_KEY_UNITS && (canCompareAsUtf16(a) || canCompareAsUtf16(b))) return a < b ? -1 : 1;
-  for (let i = 0; i < shared; i += 1) {
+  if (shared > LONG_KEY_UNITS && canCompareAsUtf16(a) && canCompareAsUtf16(b)) return a < b ? -1 : 1;
+  return compareKeysFrom(a, b, 0);
+}
+
+/** Compares two keys that are equal before `offset`. */
+export function compareKeysFrom(a: string, b: string, offset: number): number {
+  const shared = Math.min(a.length, b.length);
+  for (let i = offset; i < shared; i += 1) {
     const left = a.charCodeAt(i);
     const right = b.charCodeAt(i);
-    if (left !== right) return rankOfUnit(left) - rankOfUnit(right);
+    if (left === right) continue;
+    // A single byte may equal the first byte of the other key's character. The bytes after it then decide.
+    if (left >= 0x80 && right >= 0x80 && isEscapedByteAt(a, i) !== isEscapedByteAt(b, i))
+      return Buffer.compare(bytesNear(a, i), bytesNear(b, i));
+    return rankOfUnit(left) - rankOfUnit(right);
   }
   return a.length - b.length;
 }
 
+/** A character has at most four bytes. The fifth unit completes a pair that begins at the fourth. */
+const bytesNear = (key: string, offset: number): Buffer => textToBytes(key.slice(offset, offset + 5));
+
 /** Maps a UTF-16 unit to a number, so that surrogates sort after U+E000..U+FFFF, as they do in UTF-8. */
-export function rankOfUnit(unit: number): number {
+function rankOfUnit(unit: number): number {
   if (unit < FIRST_DISPUTED_UNIT) return unit;
   return unit < FIRST_AFTER_SURROGATES ? unit + 0x2000 : unit - 0x800;
 }
 
-/** Whether `<`, which is faster than `compareKeys`, orders `key` and any other string by their UTF-8 bytes. */
+/** Whether `<`, which is faster than `compareKeys`, orders `key` and other such keys by their bytes. */
 export function canCompareAsUtf16(key: string): boolean {
   if (key.length > LONG_KEY_UNITS) return !DISPUTED_UNIT.test(key);
   for (let i = 0; i < key.length; i += 1) if (key.charCodeAt(i) >= FIRST_DISPUTED_UNIT) return false;
@@ -59,17 +73,13 @@ export function singleKeyRange(key: string): { readonly start: string; readonly 
   return { start: key, end: smallestKeyAfter(key) };
 }
 
-/** The smallest string that sorts after all strings with this prefix; null if there is none. */
+/** The smallest key after all keys with this prefix; null if there is none. It may be binary even if the prefix is text. */
 export function prefixRangeEnd(prefix: string): string | null {
-  const points = [...prefix];
-  for (let last = points.pop(); last !== undefined; last = points.pop()) {
-    const code = last.codePointAt(0) ?? 0;
-    // 0xdcff represents the byte 0xff in a key of etcd (base/byte-text.ts).
-    if (code === 0x10ffff || code === 0xdcff) continue;
-    const next = code === FIRST_DISPUTED_UNIT - 1 ? FIRST_AFTER_SURROGATES : code + 1;
-    return points.join('') + String.fromCodePoint(next);
-  }
-  return null;
+  const bytes = textToBytes(prefix);
+  const last = bytes.findLastIndex((byte) => byte < 0xff);
+  if (last < 0) return null;
+  bytes.writeUInt8(bytes.readUInt8(last) + 1, last);
+  return bytesToText(bytes.subarray(0, last + 1));
 }
 
 /** Returns the size of `text` in UTF-8 bytes. A lone surrogate counts as the three bytes of its replacement character. */
@@ -98,10 +108,13 @@ export interface KeyOrValueProblem {
   readonly detail: string;
 }
 
-/** A valid key is well-formed Unicode of 1 to LIMITS.keyBytes bytes of UTF-8. */
+/** A valid key stands for 1 to LIMITS.keyBytes bytes. */
 export function findKeyProblem(key: string): KeyOrValueProblem | null {
   if (key === '') return { kind: 'INVALID_PARAMS', detail: 'a key has at least one byte' };
-  return textProblem('key', key, LIMITS.keyBytes);
+  if (key.isWellFormed() || !isByteText(key)) return textProblem('key', key, LIMITS.keyBytes);
+  return byteTextLength(key) > LIMITS.keyBytes
+    ? { kind: 'TOO_LARGE', detail: `a key has at most ${LIMITS.keyBytes} bytes` }
+    : null;
 }
 
 /** A valid value is well-formed Unicode of 0 to LIMITS.valueBytes bytes of UTF-8. */

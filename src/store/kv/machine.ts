@@ -15,6 +15,7 @@ import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClo
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { splitBatch } from './batch-text.ts';
+import { hasBinaryKeys } from './binary-key-text.ts';
 import { decodeKvCommand } from './command-text.ts';
 import {
   type EtcdTransactionCommand,
@@ -46,8 +47,10 @@ import { RevisionView } from './revision-view.ts';
 import { type ClientSessionLimits, type KeptReply, SessionTable } from './session-table.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
+  hashBinaryKeysMarker,
   hashClientSession,
   hashEtcdMarker,
+  hashKeyBytes,
   hashKeyValue,
   hashLease,
   hashLeaseAlias,
@@ -77,6 +80,7 @@ export interface KvMachineParts {
   /** A user has compacted the revisions before this one; null until the first extended command is applied. */
   readonly userCompactedBelow: Revision | null;
   readonly usesEtcd: boolean;
+  readonly usesBinaryKeys: boolean;
 }
 
 export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachineParts {
@@ -91,6 +95,7 @@ export function createEmptyParts(limits: ClientSessionLimits = LIMITS): KvMachin
     leases: new LeaseTable(sum),
     userCompactedBelow: null,
     usesEtcd: false,
+    usesBinaryKeys: false,
   };
 }
 
@@ -99,7 +104,7 @@ interface UnfinishedRevision {
   /** In the order of the changes. */
   readonly keys: readonly string[];
   /** A key that has no write here is deleted. */
-  readonly writes: ReadonlyMap<string, TransactionWrite | null>;
+  readonly writes: ReadonlyMap<string, TransactionWrite>;
   readonly origin: KeyChangeOrigin;
   /** The changes so far, one for each key. */
   readonly changes: KeyChange[];
@@ -117,6 +122,7 @@ export class KvMachine {
   readonly #leases: LeaseTable;
   #userCompactedBelow: Revision | null;
   #usesEtcd: boolean;
+  #usesBinaryKeys: boolean;
   #revision: Revision;
   #history: KvHistory;
   #unfinished: UnfinishedRevision | null = null;
@@ -130,6 +136,7 @@ export class KvMachine {
     this.#userCompactedBelow = restored.userCompactedBelow;
     this.#revision = restored.revision;
     this.#usesEtcd = restored.usesEtcd;
+    this.#usesBinaryKeys = restored.usesBinaryKeys;
     const isFirstEmpty = this.#revision === 1 && this.size === 0;
     this.#history = new KvHistory(isFirstEmpty ? asRevision(0) : this.#revision);
     if (isFirstEmpty) this.#history.addEmptyFirst();
@@ -176,6 +183,11 @@ export class KvMachine {
   /** Whether a command of etcd's API (`needsEtcdFeature`) was ever applied, which implies that all members support them. */
   get usesEtcd(): boolean {
     return this.#usesEtcd;
+  }
+
+  /** Whether the keys, the history or the kept replies may have keys that are not UTF-8. It stays true once it is. */
+  get usesBinaryKeys(): boolean {
+    return this.#usesBinaryKeys;
   }
 
   get leaseIds(): ReadonlyLeaseTable {
@@ -248,6 +260,10 @@ export class KvMachine {
     if (!this.#usesEtcd && needsEtcdFeature(command)) {
       this.#usesEtcd = true;
       this.#sum.add(hashEtcdMarker());
+    }
+    if (!this.#usesBinaryKeys && hasBinaryKeys(data)) {
+      this.#usesBinaryKeys = true;
+      this.#sum.add(hashBinaryKeysMarker());
     }
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
@@ -336,6 +352,7 @@ export class KvMachine {
       leases: this.#leases,
       userCompactedBelow: this.#userCompactedBelow,
       usesEtcd: this.#usesEtcd,
+      usesBinaryKeys: this.#usesBinaryKeys,
     };
   }
 
@@ -350,7 +367,11 @@ export class KvMachine {
     this.finishRevision();
     const sum = new StateHashSum();
     const list = this.#versions.newest;
-    for (let place = list.first; place !== 0; place = list.next(place)) sum.add(hashKeyValue(list.payloadAt(place)));
+    for (let place = list.first; place !== 0; place = list.next(place)) {
+      const kv = list.payloadAt(place);
+      sum.add(hashKeyValue(kv));
+      if (this.#isBinary(kv.key)) sum.add(hashKeyBytes(kv.key));
+    }
     for (const { id, usedAt, forgotten, replies } of this.#sessions.records()) {
       sum.add(hashClientSession(id, usedAt, forgotten));
       for (const [sequence, reply] of replies) sum.add(hashSessionReply(id, sequence, reply));
@@ -359,9 +380,14 @@ export class KvMachine {
       sum.add(hashLease(id, ttlMs));
       if (alias !== undefined) sum.add(hashLeaseAlias(id, alias));
     }
+    if (this.#usesBinaryKeys) sum.add(hashBinaryKeysMarker());
     if (this.#usesEtcd) sum.add(hashEtcdMarker());
     if (this.#userCompactedBelow !== null) sum.add(hashTransactionMarker(this.#userCompactedBelow));
     return hashWithRevision(sum, this.#revision);
+  }
+
+  #isBinary(key: string): boolean {
+    return this.#usesBinaryKeys && !key.isWellFormed();
   }
 
   #checkRevisionAvailable(at: Revision): void {
@@ -442,9 +468,9 @@ export class KvMachine {
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
-    const { changed, results, succeeded, nested } = evaluated;
+    const { changed, writes, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
-    const { revision, changes } = this.#beginRevision([...changed.keys()], changed, origin);
+    const { revision, changes } = this.#beginRevision(changed, writes, origin);
     return { reply: { type: 'transaction', succeeded, revision, results, ...branches }, changes };
   }
 
@@ -496,6 +522,7 @@ export class KvMachine {
     if (lease !== 0) this.#leases.attach(lease, kv.key);
     if (previous !== null)
       return { type: 'put', revision, origin, kv, previous: this.#history.shared(previous), deletedAt: null };
+    if (this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
     return { type: 'put', revision, origin, kv, previous, deletedAt: this.#history.deletionOf(key) };
   }
 
@@ -504,6 +531,7 @@ export class KvMachine {
     const revision = this.#nextRevision;
     const previous = this.#versions.delete(key, revision);
     if (previous === null) return null;
+    if (this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
     if (previous.lease !== undefined) this.#leases.detach(previous.lease, previous.key);
     return { type: 'delete', revision, origin, key: previous.key, previous: this.#history.shared(previous) };
   }

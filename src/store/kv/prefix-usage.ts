@@ -1,4 +1,6 @@
 /** Measures the number of keys, bytes and recent writes for each key prefix, one level of the key hierarchy at a time. */
+
+import { byteTextLength } from '../../base/byte-text.ts';
 import { getChangedKey } from './change.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
 import { compareKeys, prefixRangeEnd } from './key-order.ts';
@@ -98,7 +100,7 @@ function estimateBytes(keys: KeyRankIndex, from: number, to: number): number {
   let bytes = 0;
   for (let i = 0; i < sampled; i += 1) {
     const { key, valueBytes } = keys.at(from + Math.floor((i * count) / sampled));
-    bytes += Buffer.byteLength(key) + valueBytes;
+    bytes += byteTextLength(key) + valueBytes;
   }
   return Math.round((bytes / Math.max(1, sampled)) * count);
 }

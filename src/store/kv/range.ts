@@ -87,9 +87,13 @@ function countFitting(rows: readonly StoredKeyValue[], maxBytes: number): number
 export function responseBytes(kv: StoredKeyValue): number {
   const value = kv.value;
   return (
-    maxJsonStringBytes(kv.key) +
-    (isBinary(value) ? 4 * Math.ceil(bytesOf(value).length / 3) : maxJsonStringBytes(value.toString()))
+    maxJsonKeyBytes(kv.key) + (isBinary(value) ? 4 * Math.ceil(bytesOf(value).length / 3) : maxJsonStringBytes(value.toString()))
   );
+}
+
+/** JSON writes each byte of a key that is not UTF-8 as an escape. */
+export function maxJsonKeyBytes(key: string): number {
+  return key.isWellFormed() ? maxJsonStringBytes(key) : MAX_JSON_BYTES_PER_UNIT * key.length;
 }
 
 /** An upper bound for well-formed text: six bytes for a control character, two for a quote or a backslash. */

@@ -20,6 +20,10 @@
  *    etcd    8; after the transactions record
  *    alias   9, id u48, alias i64; after its lease
  *
+ * Releases up to 0.5.0 would sort keys that are not UTF-8 wrongly. They refuse this record, and a backup with such keys.
+ *
+ *    binary keys   10; after the state, and not in backups
+ *
  * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
@@ -49,6 +53,7 @@ export interface SnapshotRecordVisitor {
   transactions(userCompactedBelow: number): void;
   lease(id: number, ttlMs: number): void;
   etcd(): void;
+  binaryKeys(): void;
   alias(id: number, alias: string): void;
 }
 
@@ -61,6 +66,7 @@ const TRANSACTIONS = 6;
 const LEASE = 7;
 const ETCD = 8;
 const ALIAS = 9;
+const BINARY_KEYS = 10;
 const WIDE = 128;
 const SHORT_BYTES = 6;
 const WIDE_BYTES = 8;
@@ -91,7 +97,6 @@ export class SnapshotChunkEncoder {
   }
 
   key({ key, bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText }: PackedKeyValue): void {
-    // Only a backup of etcd has keys that are not UTF-8.
     const rawKey = key.isWellFormed() ? null : textToBytes(key);
     const keyBytes = rawKey?.length ?? Buffer.byteLength(key);
     const largest = Math.max(lease, createRevision, modRevision, version);
@@ -155,6 +160,10 @@ export class SnapshotChunkEncoder {
     this.#count(ttlMs);
   }
 
+  binaryKeys(): void {
+    this.#begin(BINARY_KEYS, 0);
+  }
+
   etcd(): void {
     this.#begin(ETCD, 0);
   }
@@ -183,7 +192,7 @@ export class SnapshotChunkEncoder {
   }
 }
 
-/** Stands for a binary value. No other text of a reply has a lone surrogate. */
+/** Stands for a binary value. No other text of a reply has a lone high surrogate. */
 const PLACEHOLDER = '\ud800';
 
 /** `JSON.stringify(reply)` in parts: JSON text, and between it the binary values, which are not encoded yet. */
@@ -254,6 +263,9 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
     case LEASE:
       reader.lease(countAt(view, width, at), countAt(view, width, at + width));
       return at + 2 * width;
+    case BINARY_KEYS:
+      reader.binaryKeys();
+      return at;
     case ETCD:
       reader.etcd();
       return at;

@@ -1,11 +1,11 @@
-/** Counts and hashes the content of snapshot chunks without building the state, using the memory of one chunk. */
-import { textToBytes } from '../../base/byte-text.ts';
 import { compareKeys } from './key-order.ts';
 import { decodeSnapshotChunk } from './snapshot-records.ts';
 import { StateHashSum } from './state-hash.ts';
 import {
+  hashBinaryKeysMarker,
   hashClientSession,
   hashEtcdMarker,
+  hashKeyBytes,
   hashKeyWithPackedValue,
   hashLease,
   hashLeaseAlias,
@@ -27,11 +27,6 @@ export interface SnapshotContentSummary {
 
 export const formatKeysHash = (keys: StateHashSum): string => keys.value().toString(16).padStart(14, '0');
 
-/** A backup of etcd may have keys that are not UTF-8. */
-function compareBytes(a: string, b: string): number {
-  return a.isWellFormed() && b.isWellFormed() ? compareKeys(a, b) : Buffer.compare(textToBytes(a), textToBytes(b));
-}
-
 export class SnapshotSummarizer {
   readonly #keySum = new StateHashSum();
   readonly #sum = new StateHashSum();
@@ -41,8 +36,7 @@ export class SnapshotSummarizer {
   #leases = 0;
   #session = 0;
   #lastKey: string | null = null;
-  /** Whether a key so far is not UTF-8, so that this store cannot hold it. */
-  hasBinaryKeys = false;
+  #hasBinaryKeysRecord = false;
 
   /** Adds the next chunk of the snapshot to the summary. Throws if it is invalid or out of order. */
   add(chunk: Buffer): void {
@@ -58,15 +52,19 @@ export class SnapshotSummarizer {
       },
       reply: (sequence, reply) => this.#sum.add(hashSessionReply(this.#session, sequence, reply)),
       key: (key, record, { view }) => {
-        if (this.#lastKey !== null && compareBytes(this.#lastKey, key) >= 0) throw new RangeError('the keys are out of order');
+        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0) throw new RangeError('the keys are out of order');
         this.#lastKey = key;
-        this.hasBinaryKeys ||= !key.isWellFormed();
+        if (this.#hasBinaryKeysRecord && !key.isWellFormed()) this.#sum.add(hashKeyBytes(key));
         this.#keys += 1;
         const part = hashKeyWithPackedValue(key, view, record.valueAt, record);
         this.#sum.add(part);
         this.#keySum.add(part);
       },
       transactions: (userCompactedBelow) => this.#sum.add(hashTransactionMarker(userCompactedBelow)),
+      binaryKeys: () => {
+        this.#hasBinaryKeysRecord = true;
+        this.#sum.add(hashBinaryKeysMarker());
+      },
       etcd: () => this.#sum.add(hashEtcdMarker()),
       alias: (id, alias) => this.#sum.add(hashLeaseAlias(id, alias)),
       lease: (id, ttlMs) => {

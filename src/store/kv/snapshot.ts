@@ -11,7 +11,7 @@ import type { Lease } from './lease-table.ts';
 import { createEmptyParts, KvMachine, type KvMachineParts } from './machine.ts';
 import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './session-table.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
-import { hashEtcdMarker, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
+import { hashBinaryKeysMarker, hashEtcdMarker, hashKeyBytes, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
 export interface SnapshotCountsAndHash {
@@ -28,6 +28,7 @@ const EMPTY_CHUNK = Buffer.alloc(0);
 /** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
 export interface SnapshotChunkSource extends Disposable {
   readonly counts: SnapshotCountsAndHash;
+  readonly usesBinaryKeys: boolean;
   /** The chunks of the history up to the same revision; null if it is empty. */
   readonly history: Pick<HistoryEncoder, 'next'> | null;
   /**
@@ -48,6 +49,7 @@ export function createSnapshotChunkSource(machine: KvMachine, chunkBytes: number
  */
 class PinnedChunkSource implements SnapshotChunkSource {
   readonly counts: SnapshotCountsAndHash;
+  readonly usesBinaryKeys: boolean;
   readonly history: HistoryEncoder | null;
   readonly #versions: VersionedKeyStore;
   readonly #pin: RevisionPin;
@@ -83,7 +85,9 @@ class PinnedChunkSource implements SnapshotChunkSource {
     this.#usesEtcd = parts.usesEtcd;
     this.counts = { keys: versions.newest.size, sessions: this.#sessionSnapshot.size, hash: hashWithRevision(sum, at) };
     this.history = machine.history.compactedBelow < at ? new HistoryEncoder(machine, chunkBytes) : null;
+    this.usesBinaryKeys = parts.usesBinaryKeys;
     this.#writer.state(at);
+    if (this.usesBinaryKeys) this.#writer.binaryKeys();
   }
 
   next(): Buffer | null {
@@ -152,6 +156,8 @@ export class SnapshotRestorer {
   #session: number | null = null;
   #userCompactedBelow: Revision | null = null;
   #usesEtcd = false;
+  #hasBinaryKeysRecord = false;
+  readonly #binaryKeys: string[] = [];
   /** Whether a key has a lease or a binary value. Only a store that has used extended commands can have such keys. */
   #hasExtendedKeys = false;
 
@@ -181,6 +187,7 @@ export class SnapshotRestorer {
       key: (key, record, chunk) => {
         this.#checkState();
         versions.restore(key, record, chunk);
+        if (record.keyAt === null && !key.isWellFormed()) this.#binaryKeys.push(key);
         if (record.lease !== 0) leases.attach(record.lease, key);
         if (record.lease !== 0 || !record.isText) this.#hasExtendedKeys = true;
       },
@@ -193,6 +200,9 @@ export class SnapshotRestorer {
       lease: (id, ttlMs) => {
         if (this.#userCompactedBelow === null) throw new RangeError('leases come after the use of transactions');
         leases.restore(id, ttlMs);
+      },
+      binaryKeys: () => {
+        this.#hasBinaryKeysRecord = true;
       },
       etcd: () => {
         this.#usesEtcd = true;
@@ -210,11 +220,17 @@ export class SnapshotRestorer {
     if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
     if (this.#hasExtendedKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
     const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
-    const machine = new KvMachine({ ...this.#parts, ...state });
+    const { sum } = this.#parts;
+    const backupHash = hashWithRevision(sum, this.#revision);
+    const usesBinaryKeys = this.#hasBinaryKeysRecord || this.#binaryKeys.length > 0;
+    if (usesBinaryKeys) sum.add(hashBinaryKeysMarker());
+    for (const key of this.#binaryKeys) sum.add(hashKeyBytes(key));
+    const machine = new KvMachine({ ...this.#parts, ...state, usesBinaryKeys });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
       throw new RangeError(`the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`);
     }
-    if (machine.hash() !== hash) throw new RangeError("the state does not match the snapshot's hash");
+    const actualHash = this.#hasBinaryKeysRecord ? machine.hash() : backupHash;
+    if (actualHash !== hash) throw new RangeError("the state does not match the snapshot's hash");
     return machine;
   }
 

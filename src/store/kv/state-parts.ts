@@ -3,7 +3,18 @@ import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
 /** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
-const KIND = { key: 1, session: 2, reply: 3, revision: 4, lease: 5, transactions: 6, etcd: 7, alias: 8 } as const;
+const KIND = {
+  key: 1,
+  session: 2,
+  reply: 3,
+  revision: 4,
+  lease: 5,
+  transactions: 6,
+  etcd: 7,
+  alias: 8,
+  binaryKeys: 9,
+  keyBytes: 10,
+} as const;
 const REPLY = {
   put: 1,
   delete: 2,
@@ -121,6 +132,22 @@ export function hashTransactionMarker(compactedBelow: number): StateHasher {
 /** Hashes the fact that a store has applied a command of etcd's API (`needsEtcdFeature`). */
 export function hashEtcdMarker(): StateHasher {
   begin(KIND.etcd);
+  return hash;
+}
+
+/** Hashes the fact that a store may have keys that are not UTF-8. */
+export function hashBinaryKeysMarker(): StateHasher {
+  begin(KIND.binaryKeys);
+  return hash;
+}
+
+/**
+ * A further part for a key that is not UTF-8. The hash of a key takes all such bytes for the same character, and cannot change,
+ * because backups contain it. Backups have neither this part nor the marker.
+ */
+export function hashKeyBytes(key: string): StateHasher {
+  begin(KIND.keyBytes);
+  addValue(key);
   return hash;
 }
 

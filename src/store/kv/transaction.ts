@@ -3,6 +3,7 @@
  */
 
 import type { Revision } from '../../base/brand.ts';
+import { byteTextLength } from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type {
   EtcdComparison,
@@ -23,7 +24,7 @@ import { bytesOf, type StoredValue } from './memory/value-bytes.ts';
 import {
   isInRange,
   type KeyRangeBounds,
-  maxJsonStringBytes,
+  maxJsonKeyBytes,
   maxJsonValueBytes,
   maxRangeRows,
   type RankSpan,
@@ -43,11 +44,11 @@ interface ReadBudget {
 const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> = {
   transaction: {
     rows: LIMITS.transactionRows,
-    bytesOf: (kv) => maxJsonStringBytes(kv.key) + maxJsonValueBytes(kv.value),
+    bytesOf: (kv) => maxJsonKeyBytes(kv.key) + maxJsonValueBytes(kv.value),
   },
   'etcd-transaction': {
     rows: LIMITS.etcdTransactionRows,
-    bytesOf: (kv) => Buffer.byteLength(kv.key) + bytesOf(kv.value).length,
+    bytesOf: (kv) => byteTextLength(kv.key) + bytesOf(kv.value).length,
   },
 };
 
@@ -69,8 +70,10 @@ export interface EvaluatedTransaction {
   readonly succeeded: boolean;
   readonly results: readonly TransactionOperationResult[];
   readonly nested: readonly boolean[];
-  /** Keys that the transaction changes, in the order of the changes. A deleted key has null. */
-  readonly changed: ReadonlyMap<string, TransactionWrite | null>;
+  /** Keys that the transaction changes, in the order of the changes. */
+  readonly changed: readonly string[];
+  /** A changed key that has no write here is deleted. */
+  readonly writes: ReadonlyMap<string, TransactionWrite>;
 }
 
 /** Computes the results and changes without changing the store. Returns the reason if the transaction is refused. */
@@ -78,7 +81,8 @@ export function evaluateTransaction(
   state: StoreStateBeforeTransaction,
   command: TransactionCommand | EtcdTransactionCommand,
 ): EvaluatedTransaction | KvCommandRefusalReason {
-  const evaluation = new TransactionEvaluation(state, BUDGETS[command.type]);
+  const maxChanges = 'isUnbounded' in command ? Number.POSITIVE_INFINITY : LIMITS.changesPerRevision;
+  const evaluation = new TransactionEvaluation(state, BUDGETS[command.type], maxChanges);
   const operations = evaluation.choose(command);
   if (operations === null) return 'reads-too-large';
   // Both branches are checked, so that a refusal does not depend on the store's content. etcd's API does so before it proposes.
@@ -91,7 +95,7 @@ export function evaluateTransaction(
     results.push(result);
   }
   const [succeeded = true, ...nested] = evaluation.outcomes;
-  return { succeeded, nested, results, changed: evaluation.changed };
+  return { succeeded, nested, results, changed: evaluation.changed, writes: evaluation.writes };
 }
 
 /** True if two puts have the same key, or a delete includes the key of a put. Two deletes may overlap. */
@@ -147,7 +151,9 @@ function select(rows: readonly StoredKeyValue[], selection: RowSelection, { reve
 
 class TransactionEvaluation {
   readonly #state: StoreStateBeforeTransaction;
-  readonly changed = new Map<string, TransactionWrite | null>();
+  readonly changed: string[] = [];
+  readonly writes = new Map<string, TransactionWrite>();
+  readonly #maxChanges: number;
   /** Number of keys that the transaction attaches to each lease. */
   readonly #attached = new Map<number, number>();
   /** The puts since the last read. Only a read needs their versions and ranks, which cost searches of the store. */
@@ -162,7 +168,8 @@ class TransactionEvaluation {
   #rowsLeft: number;
   #bytesLeft: number = LIMITS.transactionReadBytes;
 
-  constructor(state: StoreStateBeforeTransaction, budget: ReadBudget) {
+  constructor(state: StoreStateBeforeTransaction, budget: ReadBudget, maxChanges: number) {
+    this.#maxChanges = maxChanges;
     this.#state = state;
     this.#budget = budget;
     this.#rowsLeft = budget.rows;
@@ -196,7 +203,7 @@ class TransactionEvaluation {
   run(operation: EtcdOperation): TransactionOperationResult | KvCommandRefusalReason {
     if (operation.type === 'range') return this.#range(operation.query, operation.selection);
     const result = operation.type === 'put' ? this.#put(operation) : this.#delete(operation);
-    return this.changed.size > LIMITS.changesPerRevision ? 'too-many-changes' : result;
+    return this.changed.length > this.#maxChanges ? 'too-many-changes' : result;
   }
 
   #put(put: EtcdPut): TransactionOperationResult | KvCommandRefusalReason {
@@ -215,7 +222,8 @@ class TransactionEvaluation {
       this.#attached.set(lease, attached);
     }
     const write = { key, value: keepsValue && before !== null ? before.value : put.value, lease: lease ?? 0 };
-    this.changed.set(key, write);
+    this.changed.push(key);
+    this.writes.set(key, write);
     this.#unread.push(write);
     return { type: 'put' };
   }
@@ -223,16 +231,16 @@ class TransactionEvaluation {
   #delete(range: KeyRangeBounds): TransactionOperationResult {
     const list = this.#state.versions.newest;
     const span = ranksOf(list, range);
-    const before = this.changed.size;
+    const before = this.changed.length;
     for (const [from, to] of this.#unchangedIn(span)) {
       let place = list.placeOf(from);
-      for (let rank = from; rank < to && this.changed.size <= LIMITS.changesPerRevision; rank += 1) {
-        this.changed.set(list.keyAt(place), null);
+      for (let rank = from; rank < to && this.changed.length <= this.#maxChanges; rank += 1) {
+        this.changed.push(list.keyAt(place));
         place = list.next(place);
       }
     }
     this.#exclude(span);
-    return { type: 'delete', deleted: this.changed.size - before };
+    return { type: 'delete', deleted: this.changed.length - before };
   }
 
   /** Reads the whole range or refuses: after a partial result, a delete could remove keys that the client has not read. */

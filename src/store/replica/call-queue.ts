@@ -12,6 +12,7 @@ import { asLogIndex, type LogIndex, type Millis, type WallClockTime } from '../.
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { encodeBatch, fitsInBatch } from '../kv/batch-text.ts';
+import { hasBinaryKeys } from '../kv/binary-key-text.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { BATCH_FEATURE, explainMemberBlockingFeatures } from '../raft/members/features.ts';
@@ -29,7 +30,7 @@ const CANNOT_COMMIT_IN_TIME =
   'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
 
 interface AppliedState {
-  readonly machine: Pick<KvMachine, 'hasUsedSequence' | 'keptReply'>;
+  readonly machine: Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
   readonly index: LogIndex;
 }
 
@@ -46,6 +47,8 @@ export class CallQueue {
   #admission: WriteAdmission | null = null;
   /** The size of the writes in `proposals` that wait for room in the backlog. */
   #heldUnits = 0;
+  /** No unapplied entry up to this one has binary keys, as long as this node leads in that term. */
+  #textOnlyTo = { term: 0, index: 0 };
   proposals: QueuedProposal[] = [];
   reads: QueuedLinearizableRead[] = [];
 
@@ -115,7 +118,7 @@ export class CallQueue {
     const queued = this.proposals;
     this.proposals = [];
     for (const call of queued) {
-      const { data, deadline, done } = call;
+      const { deadline, done } = call;
       if (!this.#joinsEntry(call)) this.#appendEntry(now, time);
       if (this.answerRetry(call)) continue;
       // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
@@ -123,13 +126,31 @@ export class CallQueue {
         done({ ok: false, error: 'NO_QUORUM' });
         continue;
       }
-      if (!this.#checkFeature(call, now)) continue;
+      const write = this.#inOldestForm(call);
+      if (!this.#checkFeature(call, write.needs, now)) continue;
       if (this.#entry.length === 0 && !this.#checkRoom(call, now)) continue;
       if (!this.#checkOrder(call)) continue;
-      this.#entry.push(call);
-      this.#entryUnits += data.length;
+      this.#entry.push(write);
+      this.#entryUnits += write.data.length;
     }
     this.#appendEntry(now, time);
+  }
+
+  /** The text form holds only for the present end of the log, so a write that has to wait is queued as it came. */
+  #inOldestForm(call: QueuedProposal): QueuedProposal {
+    const { needs, textForm } = call;
+    if (!textForm || needs === null || !this.#core.isLeader || this.#mayHaveBinaryKeys()) return call;
+    return { ...call, data: textForm.data, needs: { ...needs, feature: textForm.feature } };
+  }
+
+  /** Whether the store may have binary keys once this leader's whole log is applied. */
+  #mayHaveBinaryKeys(): boolean {
+    if (this.#applied.machine.usesBinaryKeys) return true;
+    const { lastIndex, term } = this.#core;
+    const checked = Math.max(this.#applied.index, this.#textOnlyTo.term === term ? this.#textOnlyTo.index : 0);
+    if (this.#core.entries(asLogIndex(checked + 1), lastIndex - checked).some(({ data }) => hasBinaryKeys(data))) return true;
+    this.#textOnlyTo = { term, index: lastIndex };
+    return false;
   }
 
   #joinsEntry({ batch, data, request }: QueuedProposal): boolean {
@@ -155,8 +176,8 @@ export class CallQueue {
   }
 
   /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
-  #checkFeature(call: QueuedProposal, now: Millis): boolean {
-    const { done, needs } = call;
+  #checkFeature(call: QueuedProposal, needs: QueuedProposal['needs'], now: Millis): boolean {
+    const { done } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
     if (member.isOlder || now >= needs.waitUntil)

@@ -68,6 +68,8 @@ export interface ProposalAdmissionTraits {
   readonly growsStore?: boolean;
   /** The feature that every member must support before the command is proposed. Default: none. */
   readonly feature?: Feature | null;
+  /** The command with its binary bounds rounded to text, for a store without binary keys. Default: none. */
+  readonly textForm?: { readonly data: string; readonly feature: Feature } | null;
   /** The command's place in its session. Default: none. */
   readonly request?: SessionRequestId | null;
 }

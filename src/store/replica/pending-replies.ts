@@ -4,6 +4,7 @@ import type { KvCommandReply, SessionRequestId } from '../kv/commands.ts';
 import type { Feature } from '../raft/members/features.ts';
 import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts';
 import type { LogEntryId } from '../raft/stored-state.ts';
+import type { ProposalAdmissionTraits } from './options.ts';
 
 export type ProposalOutcome =
   | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId; readonly isRetry?: true }
@@ -43,6 +44,7 @@ export interface QueuedProposal {
    * reported nothing may still be starting, so the call waits for them until `waitUntil`.
    */
   readonly needs: { readonly feature: Feature; readonly waitUntil: Millis } | null;
+  readonly textForm?: ProposalAdmissionTraits['textForm'];
   /** Consecutive writes with the same symbol may share a log entry. */
   readonly batch: symbol | null;
   readonly done: (outcome: ProposalOutcome) => void;

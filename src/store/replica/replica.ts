@@ -17,6 +17,7 @@ import type { RaftCore } from '../raft/core.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import type { PeerView } from '../raft/members/admission.ts';
 import {
+  ANY_KEYS_FEATURE,
   ETCD_RAFT_FEATURE,
   HISTORY_FEATURE,
   SUPPORTED_RAFT_FEATURES,
@@ -26,11 +27,11 @@ import type { LinearizableReadMode, RaftCoreInput, RaftEvent, RaftMessage, RaftR
 import { listMemberIds } from '../raft/quorum.ts';
 import type { LogEntry, StoredSnapshot } from '../raft/stored-state.ts';
 import { ReplicaAppliedState, type StoreCounts } from './applied-state.ts';
-import { BatchGate } from './batch-gate.ts';
 import { CallQueue } from './call-queue.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
+import { EntryGate } from './entry-gate.ts';
 import { FullDiskHandler } from './full-disk-handler.ts';
 import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
@@ -64,7 +65,7 @@ export class Replica {
   readonly #calls: CallQueue;
   readonly #pendingReplies = new PendingReplies();
   readonly #commitWait = new CommitWait();
-  readonly #batchGate = new BatchGate({
+  readonly #entryGate = new EntryGate({
     knownFeatures: () => this.#core.knownFeatures,
     onUnreadable: (index) => {
       if (index <= this.appliedIndex) this.#snapshotter.replaceLog();
@@ -168,6 +169,7 @@ export class Replica {
     });
     if (this.machine.usesTransactions) this.#core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
     if (this.machine.usesEtcd) this.#core.requireFeature(ETCD_RAFT_FEATURE);
+    if (this.machine.usesBinaryKeys) this.#core.requireFeature(ANY_KEYS_FEATURE);
     if (this.#halted === null) this.states.afterTurn(this.#state.progress.isFarBehind);
     if (!this.#state.hasUnfinishedEntry) this.#serveReaders();
     if (this.#calls.afterTurn(now)) this.#turns.schedule();
@@ -183,7 +185,7 @@ export class Replica {
 
   #step(now: Millis, input: RaftCoreInput): void {
     const report = input.type === 'message' ? this.#options.tracer?.receiving(input.message, this.#status) : null;
-    this.#batchGate.received(input);
+    this.#entryGate.received(input);
     this.#core.step(now, input);
     report?.(this.#core.verdict);
     if (input.type === 'message' && this.#core.verdict === 'contradicts-committed') this.#onLogConflict(input.message.from);
@@ -223,7 +225,7 @@ export class Replica {
 
   #sendAndStore(ready: RaftReady, now: Millis): void {
     const { transport } = this.#options;
-    for (const message of ready.messages) transport.send(this.#batchGate.filter(message));
+    for (const message of ready.messages) transport.send(this.#entryGate.filter(message));
     // These messages do not depend on the disk. They are sent now, so that the other members can work while this turn continues.
     // The persister sends `messagesAfterPersist`, such as votes and acknowledgements, after the sync.
     if (ready.messages.length > 0) transport.flush?.();
@@ -316,7 +318,7 @@ export class Replica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, feature = null, request = null }: ProposalAdmissionTraits = {},
+    { growsStore = true, feature = null, request = null, textForm = null }: ProposalAdmissionTraits = {},
     batch?: symbol,
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
@@ -332,7 +334,7 @@ export class Replica {
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
-    this.#calls.proposals.push({ data, deadline, appendBy, done, needs, request, batch: mayShareEntry ? batch : null });
+    this.#calls.proposals.push({ data, deadline, appendBy, done, needs, request, textForm, batch: mayShareEntry ? batch : null });
     this.#turns.schedule();
   }
 

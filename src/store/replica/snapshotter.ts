@@ -152,8 +152,8 @@ export class Snapshotter {
   }
 
   /**
-   * Takes a snapshot and keeps no entry before it. A follower of an older release then gets the snapshot instead of a batch that
-   * it cannot read (batch-gate.ts).
+   * Takes a snapshot and keeps no entry before it. A follower of an older release then gets the snapshot instead of an entry that
+   * it cannot read (entry-gate.ts).
    */
   replaceLog(): void {
     this.#dropsAll = true;

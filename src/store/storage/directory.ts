@@ -6,7 +6,7 @@ import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DirectoryContext } from './directory-context.ts';
 import { type Disk, type DiskFile, writeAndSyncFile } from './disk.ts';
 import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
-import { checkFormatMark, encodeFormatMark, FORMAT_FILE } from './format-mark.ts';
+import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
 import { type Procedure, run, thenClose, wait, waitForAll } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
@@ -23,7 +23,7 @@ export const SMALL_FILES = [...HARD_STATE_FILE_NAMES, DURABLE_MARK_FILE];
 export interface DirectoryContents {
   readonly copies: readonly Buffer[];
   readonly mark: Buffer;
-  readonly hasFormatMark: boolean;
+  readonly formatMark: Buffer;
   readonly segments: readonly LoadedLogSegment[];
   /** Earlier log segments, of which only the headers were read: the newest snapshot replaces their entries. */
   readonly skipped: readonly LogSegmentHighestIndex[];
@@ -36,13 +36,11 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>([dir, walDir], (path, done) =>
     disk.list(path, done),
   );
-  let hasFormatMark = false;
+  let formatMark: Buffer = EMPTY;
   if (inDir.includes(FORMAT_FILE)) {
     const path = `${dir}/${FORMAT_FILE}`;
-    const bytes = yield* wait<Buffer>((done) => disk.read(path, done));
-    // A damaged or older mark is written again before the next batch.
-    hasFormatMark = bytes.equals(encodeFormatMark());
-    const refusal = checkFormatMark(bytes, path);
+    formatMark = yield* wait<Buffer>((done) => disk.read(path, done));
+    const refusal = checkFormatMark(formatMark, path);
     if (refusal !== null) throw refusal;
   }
   const [a = EMPTY, b = EMPTY, mark = EMPTY] = yield* waitForAll<string, Buffer>(SMALL_FILES, (name, done) =>
@@ -54,7 +52,7 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const { segments, skipped } = yield* readLogSegments(context, numbers, covered);
   const bytes = segments.reduce((sum, segment) => sum + segment.bytes.length, 0);
   context.onProgress({ reading: 'log', segments: segments.length, bytes });
-  return { copies: [a, b], mark, hasFormatMark, snapshots, segments, skipped };
+  return { copies: [a, b], mark, formatMark, snapshots, segments, skipped };
 }
 
 /** The first segment gets its name last, which completes the directory. Files are synced together, which is faster. */

@@ -2,10 +2,11 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../replica/ports.ts';
-import { createDirectory, type DirectoryContents, readDirectory, SMALL_FILES } from './directory.ts';
+import { createDirectory, type DirectoryContents, readDirectory, SMALL_FILES, writeFileAtomically } from './directory.ts';
 import { createContext, type DirectoryContext, type DirectoryOptions } from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { DurableMark } from './durable-mark.ts';
+import { FORMAT_FILE, FormatMark } from './format-mark.ts';
 import { HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
 import { isNewDataDirectory, type LogDamagePolicy, planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { createLogDamageReport, mergeSalvaged, repairDirectory, repairLogEnd, resetMark, rewriteHardState } from './repair.ts';
@@ -100,7 +101,7 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy, mayStartOver 
 /** Repairs what a crash can leave behind, such as a torn write, and opens the files for writing. */
 function* cleanUpAndOpen(
   context: DirectoryContext,
-  { hasFormatMark, snapshots: found }: DirectoryContents,
+  { formatMark: foundMark, snapshots: found }: DirectoryContents,
   plan: StorageRecoveryPlan,
 ): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir, identity, sessionLimits } = context;
@@ -114,16 +115,31 @@ function* cleanUpAndOpen(
   const paths = [...SMALL_FILES.map((name) => `${dir}/${name}`), `${walDir}/${logSegmentFileName(plan.scanned.segment)}`];
   const [a, b, mark, segment] = yield* waitForAll<string, DiskFile>(paths, (path, done) => disk.open(path, done));
   assert(a !== undefined && b !== undefined && mark !== undefined && segment !== undefined, 'all files are open');
-  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, hasFormatMark);
+  const formatMark = openFormatMark(context, foundMark);
+  const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, formatMark);
   const { snapshot: newest } = plan;
   const { clusterId } = identity;
-  const snapshots = new SnapshotFileStore({ disk, dir: snapDir, clusterId, names: found.names, newest, sessionLimits });
+  const snapshots = new SnapshotFileStore({
+    disk,
+    dir: snapDir,
+    clusterId,
+    names: found.names,
+    newest,
+    sessionLimits,
+    formatMark,
+  });
   const recovered = recoveredOf(found, plan);
   if (plan.resetsLog && newest !== null) {
     yield (done) => store.append({ hardState: null, reset: newest, entries: [], commit: newest.last.index }, done);
   }
   // A closure would keep the recovered log in memory.
   return { store, snapshots, recovered, neededFiles: listNeededFiles.bind(null, context, writer, snapshots) };
+}
+
+function openFormatMark({ disk, dir, reserve }: DirectoryContext, found: Buffer): FormatMark {
+  return new FormatMark(found, (bytes, done) =>
+    reserve.attempt((next) => writeFileAtomically(disk, dir, FORMAT_FILE, bytes, next), done),
+  );
 }
 
 function listNeededFiles(
@@ -172,7 +188,7 @@ function assemble(
   context: DirectoryContext,
   plan: StorageRecoveryPlan,
   files: OpenFiles,
-  hasFormatMark: boolean,
+  formatMark: FormatMark,
 ): { readonly store: RaftLogStore; readonly writer: SegmentWriter } {
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
@@ -205,7 +221,7 @@ function assemble(
   const mark = new DurableMark(files.mark, identity, -1, { onError, pause: context.markPause });
   const { lastBatch, commitHint } = scanned;
   const { index, term } = lastScannedLogEntryId(scanned);
-  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve, hasFormatMark };
+  const parts = { disk, dir, segment, hardState, mark, syncTimes, room, reserve, formatMark };
   const wal = new WriteAheadLog({ ...parts, lastBatch, last: { index, term }, commitHint });
   mark.set(lastBatch);
   reserve.open();

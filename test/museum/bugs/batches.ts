@@ -22,7 +22,7 @@ export const BATCH_BUGS: readonly Bug[] = [
     name: 'batch-sent-to-an-older-node',
     title: 'A node that has gone back to an older release is refilled with entries that it would skip',
     source: 'decision 19: an older member gets a snapshot',
-    edits: [{ file: 'store/replica/batch-gate.ts', find: 'return { ...message, entries: [] };', replace: 'return message;' }],
+    edits: [{ file: 'store/replica/entry-gate.ts', find: 'return { ...message, entries: [] };', replace: 'return message;' }],
     caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > that node gets a snapshot' },
   },
   {

@@ -106,7 +106,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         find: 'machine.size !== keys || machine.sessionCount !== sessions',
         replace: 'machine.size !== keys',
       },
-      { file: 'store/kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'actualHash !== hash', replace: 'hash < 0' },
     ],
     caught: { by: 'simulation', breaks: OTHER_STATE },
   },
@@ -213,7 +213,7 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         find: "if (hash !== this.#hash.digest('hex')) this.#fail('the hash of the snapshot is wrong');",
         replace: '',
       },
-      { file: 'store/kv/snapshot.ts', find: 'machine.hash() !== hash', replace: 'hash < 0' },
+      { file: 'store/kv/snapshot.ts', find: 'actualHash !== hash', replace: 'hash < 0' },
     ],
     caught: {
       by: 'test',

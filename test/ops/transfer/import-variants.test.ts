@@ -175,9 +175,9 @@ describe('dumps of other stores', () => {
     expect(run.out).toContain('line 1: the key had a lease');
   });
 
-  it('refuses keys that are not UTF-8, and what is not base64', async () => {
+  it('reads keys that are not UTF-8, and refuses what is not base64', async () => {
     const etcd = { header: { cluster_id: 1 }, kvs: [{ key: '/w==', value: '' }] };
-    expect(lastLine(await imported('etcd.json', JSON.stringify(etcd)))).toContain('line 1: the key is not UTF-8');
+    expect(await imported('etcd.json', JSON.stringify(etcd))).toMatchObject({ exit: 0, store: { '\udcff': '' } });
     const consul = [{ key: 'a', flags: 0, value: 'YQ' }];
     expect(lastLine(await imported('consul.json', JSON.stringify(consul), ['--format', 'consul']))).toContain(
       'line 1: the value is not in base64',

@@ -64,11 +64,10 @@ describe('prefixEnd', () => {
     );
   });
 
-  it('steps over surrogates and drops what cannot grow', () => {
-    expect(prefixRangeEnd('a\ud7ff')).toBe('a\ue000');
-    expect(prefixRangeEnd('a\uffff')).toBe('a\u{10000}');
-    expect(prefixRangeEnd('a\u{10ffff}\u{10ffff}')).toBe('b');
-    expect(prefixRangeEnd('\u{10ffff}')).toBeNull();
+  it('raises the last byte that can grow', () => {
+    expect(prefixRangeEnd('¿')).toBe('\udcc2\udcc0');
+    expect(prefixRangeEnd('a\udcff\udcff')).toBe('b');
+    expect(prefixRangeEnd('\udcff')).toBeNull();
     expect(prefixRangeEnd('')).toBeNull();
   });
 });

@@ -34,11 +34,13 @@ const MAX_OPEN_KEYS = 100;
 /** A large folder is often followed by another, of which only one key is needed. */
 const KEYS_AFTER_FOLDER = 20;
 
-type Bounds = Pick<RangeQuery, 'start' | 'end'>;
+type Bounds = Pick<RangeQuery, 'start' | 'end'> & { readonly prefix?: string };
 
 function boundsOf({ prefix, kind, key }: PageRequest): Bounds {
   if (kind === 'before') return { start: prefix, end: key };
-  return { start: kind === 'end' ? prefix : key, end: prefix === '' ? null : prefixRangeEnd(prefix) };
+  const [start, end] = [kind === 'end' ? prefix : key, prefixRangeEnd(prefix)];
+  // An older node refuses a binary bound, but can resolve the prefix.
+  return end?.isWellFormed() === false ? { start, end: null, prefix } : { start, end };
 }
 
 /** The first name after an item and all that it contains. */

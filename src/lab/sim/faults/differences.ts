@@ -6,7 +6,12 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
-import { BATCH_FEATURE, HISTORY_FEATURE, SUPPORTED_RAFT_FEATURES } from '../../../store/raft/members/features.ts';
+import {
+  ANY_KEYS_FEATURE,
+  BATCH_FEATURE,
+  HISTORY_FEATURE,
+  SUPPORTED_RAFT_FEATURES,
+} from '../../../store/raft/members/features.ts';
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
@@ -85,8 +90,9 @@ export class SimNodeRaftSettingsSource {
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
-    // Release 0.4.0 lacks only batches. The releases before it also lack the history.
-    const missing = lacks === BATCH_FEATURE ? [lacks] : [lacks, HISTORY_FEATURE, BATCH_FEATURE];
+    // Releases 0.4.0, 0.5.0 and 0.6.0 have each added one of these.
+    const recent: readonly (string | null)[] = [HISTORY_FEATURE, BATCH_FEATURE, ANY_KEYS_FEATURE];
+    const missing = [lacks, ...recent.slice(recent.indexOf(lacks) + 1)];
     const features = SUPPORTED_RAFT_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
     return {
       ...times,

@@ -14,6 +14,7 @@ const IGNORE: SnapshotRecordVisitor = {
   transactions: ignore,
   lease: ignore,
   etcd: ignore,
+  binaryKeys: ignore,
   alias: ignore,
 };
 

@@ -1,6 +1,6 @@
 /** The items that the readers of all formats yield: records, problems and notes, each with its position in the file. */
 import { isUtf8 } from 'node:buffer';
-import { bytesToText, isNonUtf8ByteText, textToBytes } from '../../../base/byte-text.ts';
+import { bytesToText, isByteText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { findKeyProblem, findValueProblem } from '../../../store/kv/key-order.ts';
@@ -85,18 +85,11 @@ export function record(
   const parsed: ImportRecord = { type: 'record', key, value: text, remarks, ...(lease !== undefined && { lease }) };
   const isBytes = typeof value !== 'string' && !isUtf8(value);
   const tooLarge = isBytes && value.length > LIMITS.valueBytes ? `a value has at most ${LIMITS.valueBytes} bytes` : undefined;
-  const refusal = describeKeyProblem(key) ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
+  const refusal = findKeyProblem(key)?.detail ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
   if (refusal === undefined) return parsed;
-  const fitsEtcd = key !== '' && standsForBytes(key) && (isBytes || text.isWellFormed());
+  const fitsEtcd = key !== '' && isByteText(key) && (isBytes || text.isWellFormed());
   return { ...problem(refusal, key), ...(fitsEtcd && { forEtcd: parsed }) };
 }
-
-function describeKeyProblem(key: string): string | undefined {
-  if (isNonUtf8ByteText(key) && standsForBytes(key)) return 'the key is not UTF-8, as all keys of this store are';
-  return findKeyProblem(key)?.detail;
-}
-
-const standsForBytes = (text: string): boolean => bytesToText(textToBytes(text)) === text;
 
 /** Null for anything but base64. */
 export function fromBase64(text: unknown): Buffer | null {

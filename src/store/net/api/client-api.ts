@@ -26,6 +26,7 @@ import type { PaceRead } from './read-pacer.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
 import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
+import { readPageEndingInText } from './text-pages.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createTransactionHandlers } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
@@ -130,6 +131,13 @@ function readMethods(
       return pace(connection, () => answer(service.store()));
     }) as Promise<RpcMethodResult<M>>;
   };
+  const readRange: Methods['kv.range'] = (params, connection) =>
+    read('kv.range', params, connection, (store) => {
+      const query = rangeQueryOf(params);
+      const { kvs, count, more, revision } =
+        params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
+      return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision, ...listLeaseAliases(kvs, store.leaseIds) };
+    });
   return {
     'kv.get': (params, connection) =>
       read('kv.get', params, connection, (store) => {
@@ -137,12 +145,9 @@ function readMethods(
         return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? store.revision };
       }),
     'kv.range': (params, connection) =>
-      read('kv.range', params, connection, (store) => {
-        const query = rangeQueryOf(params);
-        const { kvs, count, more, revision } =
-          params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
-        return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision, ...listLeaseAliases(kvs, store.leaseIds) };
-      }),
+      connection.sendsBinaryKeys
+        ? readRange(params, connection)
+        : readPageEndingInText(params, (page) => readRange(page, connection)),
     'kv.history': (params, connection) =>
       read('kv.history', params, connection, (store) => {
         const { versions, ...rest } = store.keyHistory({

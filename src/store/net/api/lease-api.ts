@@ -5,7 +5,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { sortKeys } from '../../kv/key-order.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
-import { maxJsonStringBytes } from '../../kv/range.ts';
+import { maxJsonKeyBytes } from '../../kv/range.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { PaceRead } from './read-pacer.ts';
@@ -85,7 +85,7 @@ function keysOf({ keys }: GrantedLeaseStatus): string[] {
   let bytes = 0;
   const sorted = sortKeys(keys);
   const tooMany = sorted.findIndex((key) => {
-    bytes += maxJsonStringBytes(key);
+    bytes += maxJsonKeyBytes(key);
     return bytes > LIMITS.rangeBytes;
   });
   return tooMany < 0 ? sorted : sorted.slice(0, tooMany);

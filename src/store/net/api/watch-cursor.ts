@@ -2,7 +2,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { bisect } from '../../../base/numbers.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../../kv/change.ts';
 import type { ReadonlyRevisionHistory } from '../../kv/history.ts';
-import { type KeyRangeBounds, maxJsonStringBytes, responseBytes } from '../../kv/range.ts';
+import { type KeyRangeBounds, maxJsonKeyBytes, responseBytes } from '../../kv/range.ts';
 import type { RpcMethodParams } from '../../wire/methods.ts';
 import { encodeResponseKeyValue } from './byte-values.ts';
 
@@ -68,7 +68,7 @@ export class WatchCursor {
       const selected = history.select(next, this.#range);
       for (let part = next === this.#next ? this.#part : 0; part < selected.length; part += 1) {
         const change = history.changeOf(next, selected[part] ?? 0);
-        const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonStringBytes(change.key);
+        const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonKeyBytes(change.key);
         const allBytes = ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
         const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
         bytes += hasPrevKv ? allBytes : ownBytes;

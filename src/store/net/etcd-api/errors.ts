@@ -86,10 +86,7 @@ export function refusalError(reason: KvCommandRefusalReason): EtcdError {
     case 'too-many-leases':
       return ownError('exhausted', `the limit of ${LIMITS.leases} leases is reached: revoke some, or wait until they expire`);
     case 'too-many-changes':
-      return ownError(
-        'invalid',
-        `a revision may change at most ${LIMITS.changesPerRevision} keys, and the same limit applies to the keys of a lease`,
-      );
+      return ownError('invalid', `a lease may have at most ${LIMITS.changesPerRevision} keys: use several leases`);
     case 'reads-too-large': {
       const most = `${LIMITS.etcdTransactionRows} keys and return ${LIMITS.transactionReadBytes} bytes`;
       return ownError('invalid', `a transaction may compare or read ${most}, prev_kv included: use smaller ranges`);

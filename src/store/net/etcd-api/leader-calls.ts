@@ -3,13 +3,14 @@
  * That rejects with NOT_LEADER on another node, which then forwards the request as `etcd.call`.
  */
 import { asRevision } from '../../../base/brand.ts';
+import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { Int64, RequestOp, ResponseOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
-import type { KvCommand, KvCommandReply } from '../../kv/commands.ts';
-import { sortKeys } from '../../kv/key-order.ts';
+import { allOperations, type KvCommand, type KvCommandReply } from '../../kv/commands.ts';
+import { smallestKeyAfter, sortKeys } from '../../kv/key-order.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { EtcdError, etcdError, ownError, refusalError } from './errors.ts';
@@ -70,7 +71,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     async (service, deadlineMs) => {
       const lease = await withLease(service, ID, deadlineMs, (id) => service.lease(id, deadlineMs));
       if (lease === null) return { header: headerOf(service), ID, TTL: -1 };
-      const names = keys ? sortKeys(lease.keys).map((key) => Buffer.from(key)) : [];
+      const names = keys ? sortKeys(lease.keys).map((key) => textToBytes(key)) : [];
       if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes)
         throw ownError('exhausted', `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`);
       const times = { TTL: Math.floor(lease.remainingMs / 1_000), grantedTTL: Math.floor(lease.ttlMs / 1_000) };
@@ -127,8 +128,17 @@ function single<Response>(op: RequestOp, pick: (op: Init<ResponseOp>) => Respons
 
 async function propose(service: Service, command: KvCommand, deadlineMs: number): Promise<KvCommandReply> {
   const { reply } = await service.propose(command, deadlineMs);
-  if (reply.type === 'refused') throw refusalError(reply.reason);
-  return reply;
+  if (reply.type !== 'refused') return reply;
+  const unbounded = reply.reason === 'too-many-changes' ? asUnbounded(command) : null;
+  if (unbounded === null) throw refusalError(reply.reason);
+  return propose(service, unbounded, deadlineMs);
+}
+
+/** Older releases cannot read this form, so a delete takes it only after it was refused for its size. Null for other commands. */
+function asUnbounded(command: KvCommand): KvCommand | null {
+  if (!('compares' in command) || 'isUnbounded' in command) return null;
+  const deletesRange = allOperations(command).some((step) => step.type === 'delete' && step.end !== smallestKeyAfter(step.start));
+  return deletesRange ? { ...command, type: 'etcd-transaction', isUnbounded: true } : null;
 }
 
 /** Runs `use` with the number of a lease. A node that has just become leader may lag, so only a confirmed null is returned. */

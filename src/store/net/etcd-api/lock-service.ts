@@ -7,6 +7,8 @@
  * Each call writes the key, and a call that gives up deletes it only if no later one has. Its node may have been paused for a
  * long time, during which the client has repeated the call elsewhere and won.
  */
+
+import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import { decodeMessage } from '../../etcd-proto/binary.ts';
@@ -121,7 +123,7 @@ export class LockService {
       await this.#follow(boundsOf(start, end), revision + 1, ended, receiver, (change) => {
         // Without a leader, the first key that is created leads.
         const key = change.type === 'put' ? change.kv.key : change.key;
-        if (sent !== undefined && key !== sent.key.toString()) return false;
+        if (sent !== undefined && key !== bytesToText(sent.key)) return false;
         if (change.type !== 'put') return true;
         sent = keyValueOf(change.kv, this.#options.leases());
         send(change.revision, sent);

@@ -1,5 +1,6 @@
 /** Checks etcd's requests and turns them into the store's queries and commands. Throws EtcdError. */
 import { isUtf8 } from 'node:buffer';
+import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type {
   Compare,
@@ -159,10 +160,9 @@ function putOf({ key, value, lease, ignore_value, ignore_lease }: PutRequest): E
   if (ignore_lease && lease !== 0) throw etcdError('leaseProvided');
   if (value.length > LIMITS.etcdValueBytes) throw etcdError('tooLarge');
   if (key.length > LIMITS.keyBytes) throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
-  if (!isUtf8(key)) throw ownError('invalid', 'a key must be UTF-8; values may be any bytes');
   return {
     type: 'put',
-    key: key.toString(),
+    key: bytesToText(key),
     value: storedValueOf(value),
     lease: null,
     ...(lease !== 0 && { publicLease: String(lease) }),

@@ -1,5 +1,6 @@
 /** Turns the store's results into etcd's responses. */
 import { assert } from '../../../base/assert.ts';
+import { textToBytes } from '../../../base/byte-text.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
 import type { StoredKeyValue, TransactionOperationResult } from '../../kv/commands.ts';
@@ -8,7 +9,7 @@ import { bytesOf } from '../../kv/memory/value-bytes.ts';
 
 export function keyValueOf(kv: StoredKeyValue, leases: ReadonlyLeaseTable): etcd.KeyValue {
   return {
-    key: Buffer.from(kv.key),
+    key: textToBytes(kv.key),
     create_revision: kv.createRevision,
     mod_revision: kv.modRevision,
     version: kv.version,

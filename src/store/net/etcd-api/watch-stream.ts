@@ -1,5 +1,6 @@
 /** One stream of etcd's watches. The node's watch registry finds the changes; this file gives them etcd's form. */
 
+import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { Event, Int64, WatchCreateRequest, WatchRequest, WatchResponse } from '../../etcd-proto/generated/messages.ts';
@@ -153,7 +154,7 @@ function hasReached({ followed, start }: Watch, revision: number): boolean {
 function eventOf(change: KeyChange, hasPrevious: boolean, leases: ReadonlyLeaseTable): Init<Event> {
   const prev_kv = hasPrevious && change.previous !== null ? keyValueOf(change.previous, leases) : undefined;
   if (change.type === 'put') return { kv: keyValueOf(change.kv, leases), prev_kv };
-  return { type: 'DELETE', kv: { key: Buffer.from(change.key), mod_revision: change.revision }, prev_kv };
+  return { type: 'DELETE', kv: { key: textToBytes(change.key), mod_revision: change.revision }, prev_kv };
 }
 
 function fragmentsOf(events: readonly Init<Event>[]): readonly Init<Event>[][] {

@@ -13,9 +13,14 @@ const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
 export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
+const BINARY_KEYS = 'x-raftkv-binary-keys';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
-export const CLIENT_FEATURE_HEADERS = { [BATCH_CALLS]: `${LIMITS.batchCalls}`, [SHARED_NOTICES]: '1' } as const;
+export const CLIENT_FEATURE_HEADERS = {
+  [BATCH_CALLS]: `${LIMITS.batchCalls}`,
+  [SHARED_NOTICES]: '1',
+  [BINARY_KEYS]: '1',
+} as const;
 
 /** Tell the client the maximum frame size, how many calls fit in one frame, and how many writes in one `kv.batch`. */
 export const SERVER_FEATURE_HEADERS = {
@@ -43,6 +48,8 @@ export interface ConnectionFeatures {
   readonly batchWrites: number;
   /** Whether one notification may serve several watches. */
   readonly sharesNotices: boolean;
+  /** Whether the client can continue a range after a key that is not UTF-8. */
+  readonly sendsBinaryKeys: boolean;
   /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
   readonly stream: Duplex | null;
 }
@@ -55,6 +62,7 @@ const NO_FEATURES: ConnectionFeatures = {
   batchCalls: 1,
   batchWrites: 1,
   sharesNotices: false,
+  sendsBinaryKeys: false,
   stream: null,
 };
 const features = new WeakMap<FrameSocket, ConnectionFeatures>();
@@ -69,6 +77,7 @@ export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex |
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),
     batchWrites: Math.min(countIn(headers[BATCH_WRITES_HEADER]) ?? 1, LIMITS.batchWrites),
     sharesNotices: headers[SHARED_NOTICES] === '1',
+    sendsBinaryKeys: headers[BINARY_KEYS] === '1',
     stream,
   });
 }

@@ -105,6 +105,10 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).sharesNotices;
   }
 
+  get sendsBinaryKeys(): boolean {
+    return connectionFeatures(this.#socket).sendsBinaryKeys;
+  }
+
   get pendingRequests(): number {
     return this.#calls.size;
   }

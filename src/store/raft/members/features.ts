@@ -26,6 +26,9 @@ export const HISTORY_FEATURE = 'history';
 /** Feature name for log entries that hold several writes. */
 export const BATCH_FEATURE = 'batches';
 
+/** Feature name for keys that are not UTF-8, in log entries and snapshots, and for entries that delete any number of keys. */
+export const ANY_KEYS_FEATURE = 'any-keys';
+
 /** Every feature, with the words for it in a refusal. The oldest comes first: a release that has one has all those before it. */
 const FEATURES = {
   // Release 0.2.0
@@ -38,6 +41,8 @@ const FEATURES = {
   [HISTORY_FEATURE]: 'snapshots with their history',
   // Release 0.5.0
   [BATCH_FEATURE]: 'batches of writes',
+  // Release 0.6.0
+  [ANY_KEYS_FEATURE]: 'binary keys and deletes of over 10,000 keys',
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -119,10 +119,6 @@ export class BackupVerifier {
     });
   }
 
-  get hasBinaryKeys(): boolean {
-    return this.#summary.hasBinaryKeys;
-  }
-
   /** Checks the next bytes of the backup. Throws SnapshotCorruptionError. */
   push(bytes: Buffer): void {
     this.#parser.push(bytes);

@@ -25,6 +25,7 @@ import type {
   SnapshotWithHistory,
 } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../disk.ts';
+import { ANY_KEYS_FORMAT, type FormatMark } from '../format-mark.ts';
 import { onResult, runInSequence } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import { historyFileName, loadHistory, stateBytesOf, withHistory } from './history-file.ts';
@@ -46,6 +47,7 @@ export interface SnapshotFileStoreOptions {
   /** The directory of the node's snapshots, `data/snap`, which must exist. */
   readonly dir: string;
   readonly clusterId: string;
+  readonly formatMark: Pick<FormatMark, 'raise'>;
   /** File names of the complete snapshots in the directory, the oldest first; `newest` describes the last of them. */
   readonly names: readonly string[];
   readonly newest: SnapshotWithHistory | null;
@@ -73,6 +75,7 @@ export class SnapshotFileStore implements SnapshotStore {
   readonly #disk: Disk;
   readonly #dir: string;
   readonly #clusterId: string;
+  readonly #formatMark: Pick<FormatMark, 'raise'>;
   readonly #sessionLimits: ClientSessionLimits | undefined;
   #names: readonly string[];
   #newest: SnapshotWithHistory | null;
@@ -85,9 +88,10 @@ export class SnapshotFileStore implements SnapshotStore {
   #waitingPieces: (() => void)[] = [];
   #isReceiving = false;
 
-  constructor({ disk, dir, clusterId, names, newest, sessionLimits }: SnapshotFileStoreOptions) {
+  constructor({ disk, dir, clusterId, formatMark, names, newest, sessionLimits }: SnapshotFileStoreOptions) {
     this.#disk = disk;
     this.#dir = dir;
+    this.#formatMark = formatMark;
     this.#clusterId = clusterId;
     this.#sessionLimits = sessionLimits;
     this.#names = names;
@@ -109,8 +113,8 @@ export class SnapshotFileStore implements SnapshotStore {
     this.#writeFile(TAKING, cut, taking, (error, snapshot) => {
       if (error !== null) return done(error, null);
       if (snapshot === null) return done(null, null);
-      if (history === null) return this.#publish(TAKING, snapshot, done);
-      const publish = (outcome: HistoryOutcome): void => this.#publish(TAKING, withHistory(snapshot, outcome), done);
+      if (history === null) return this.#publish(TAKING, snapshot, cut, done);
+      const publish = (outcome: HistoryOutcome): void => this.#publish(TAKING, withHistory(snapshot, outcome), cut, done);
       this.#writeFile(TAKING_HISTORY, { counts, next: () => history.next() }, taking, (historyError, file) => {
         if (historyError !== null) publish({ historyError });
         else if (file === null) this.#disk.unlink(`${this.#dir}/${TAKING}`, () => done(null, null));
@@ -265,7 +269,7 @@ export class SnapshotFileStore implements SnapshotStore {
       }
       this.#incoming = null;
       this.#completeHistory(incoming, machine, (outcome) =>
-        this.#publish(INCOMING, withHistory(stored, outcome), (error, named) => {
+        this.#publish(INCOMING, withHistory(stored, outcome), machine, (error, named) => {
           if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
           else done(error, null);
         }),
@@ -345,10 +349,17 @@ export class SnapshotFileStore implements SnapshotStore {
   }
 
   /** Gives a written snapshot its final file name, which makes it valid. */
-  #publish(temporary: string, snapshot: SnapshotWithHistory, done: ErrorFirstResultCallback<SnapshotWithHistory>): void {
+  #publish(
+    temporary: string,
+    snapshot: SnapshotWithHistory,
+    { usesBinaryKeys }: Pick<KvMachine, 'usesBinaryKeys'>,
+    done: ErrorFirstResultCallback<SnapshotWithHistory>,
+  ): void {
     const name = nameOf(snapshot);
     if (snapshot.historyError !== undefined) this.onHistoryLost(snapshot.historyError);
-    this.#rename(temporary, name, (error) => {
+    // An older release would take a snapshot with binary keys for damage.
+    const mark = (next: ErrorFirstCallback): void => this.#formatMark.raise(usesBinaryKeys ? ANY_KEYS_FORMAT : 0, next);
+    runInSequence([mark, (next) => this.#rename(temporary, name, next)], (error) => {
       if (error !== null) return done(error, null);
       this.#names = [...this.#names.filter((each) => each !== name), name].sort();
       this.#sizes.set(name, snapshot);

@@ -9,15 +9,13 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
-import { isBatch } from '../../kv/batch-text.ts';
 import type { RaftPersistBatch } from '../../raft/messages.ts';
 import type { HardState, LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 import type { ErrorFirstCallback, LogAppendCallback, RaftLogStore } from '../../replica/ports.ts';
-import { writeFileAtomically } from '../directory.ts';
 import type { Disk } from '../disk.ts';
 import type { DiskFullRetry } from '../disk-full-retry.ts';
 import type { DurableMark } from '../durable-mark.ts';
-import { encodeFormatMark, FORMAT_FILE } from '../format-mark.ts';
+import { type FormatMark, formatOfEntry } from '../format-mark.ts';
 import type { HardStateWriter } from '../hard-state.ts';
 import type { StorageReserve } from '../reserve.ts';
 import { runInSequence } from '../sequence.ts';
@@ -45,7 +43,7 @@ export interface WriteAheadLogOptions {
   readonly room: DiskFullRetry;
   /** Space that is freed if the hard state does not fit on a full disk. */
   readonly reserve: StorageReserve;
-  readonly hasFormatMark: boolean;
+  readonly formatMark: FormatMark;
   /** Number of the last group of log entries on the disk. */
   readonly lastBatch: number;
   readonly last: LogEntryId;
@@ -73,13 +71,11 @@ export class WriteAheadLog implements RaftLogStore {
   /** Index of the last entry that was passed to the log, durable or not. */
   #lastIndex: number;
   #commitHint: number;
-  #hasFormatMark: boolean;
   /** The newest known commit index, but not beyond the last log entry on the disk. */
   #storedCommitHint: number;
 
   constructor(options: WriteAheadLogOptions) {
     this.#options = options;
-    this.#hasFormatMark = options.hasFormatMark;
     this.#lastBatch = options.lastBatch;
     this.#last = options.last;
     this.#lastIndex = options.last.index;
@@ -225,23 +221,11 @@ export class WriteAheadLog implements RaftLogStore {
     });
   }
 
-  /**
-   * Release 0.4.0 would skip an entry with several writes. It refuses a directory with the format mark, so that mark is stored
-   * before the first such entry.
-   */
+  /** An older release would skip newer kinds of entries. It refuses a directory with their format mark, which is stored first. */
   #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
-    const needsMark = !this.#hasFormatMark && group.some(({ batch }) => batch.entries.some(({ data }) => isBatch(data)));
-    if (!needsMark) {
-      this.#writeEntries(group, done);
-      return;
-    }
-    const { dir, disk, reserve } = this.#options;
-    const write = (next: ErrorFirstCallback): void => writeFileAtomically(disk, dir, FORMAT_FILE, encodeFormatMark(), next);
-    reserve.attempt(write, (error) => {
-      if (error !== null) return done(error);
-      this.#hasFormatMark = true;
-      this.#writeEntries(group, done);
-    });
+    let format = 0;
+    for (const { batch } of group) for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
+    this.#options.formatMark.raise(format, (error) => (error === null ? this.#writeEntries(group, done) : done(error)));
   }
 
   #writeEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {

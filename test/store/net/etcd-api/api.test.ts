@@ -188,7 +188,6 @@ describe('what is not served', () => {
     );
     const refusals: readonly (readonly [Promise<unknown>, number, string])[] = [
       [garbage, 3, 'is malformed'],
-      [etcd.call('Put', { key: Buffer.of(0xff) }), 3, 'a key must be UTF-8'],
       [etcd.call('Put', { key: Buffer.alloc(1_025, 'k') }), 3, 'at most 1024 bytes'],
       [etcd.call('Put', { key, value: Buffer.alloc(LIMITS.etcdValueBytes + 1) }), 3, 'etcdserver: request is too large'],
       [etcd.call('Put', { key, value: Buffer.alloc(3_000_000) }), 8, 'larger than max'],

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isInRange } from '../../../../src/store/kv/range.ts';
+import { roundRange } from '../../../../src/store/kv/text-bounds.ts';
 import { boundsOf } from '../../../../src/store/net/etcd-api/key-bounds.ts';
 
 const CHARACTERS = [
@@ -24,10 +25,10 @@ const key = fc.array(fc.constantFrom(...CHARACTERS), { minLength: 1, maxLength: 
 const part = fc.constantFrom(...CHARACTERS.map((it) => Buffer.from(it)), ...BYTES.map((it) => Buffer.of(it)));
 const bound = (minLength: number) => fc.array(part, { minLength, maxLength: 3 }).map((parts) => Buffer.concat(parts));
 
-it('selects the keys whose bytes are within the bounds, whatever bytes those are', () => {
+it('selects the same text keys when its bounds are rounded to text', () => {
   fc.assert(
     fc.property(fc.array(key, { minLength: 20, maxLength: 20 }), bound(1), bound(0), (keys, start, end) => {
-      const bounds = boundsOf(start, end);
+      const bounds = roundRange(boundsOf(start, end));
       const isWithin = (it: Buffer): boolean =>
         end.length === 0 ? it.equals(start) : it.compare(start) >= 0 && (end.equals(Buffer.of(0)) || it.compare(end) < 0);
       expect(keys.filter((it) => isInRange(it, bounds))).toEqual(keys.filter((it) => isWithin(Buffer.from(it))));

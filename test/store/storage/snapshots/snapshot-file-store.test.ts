@@ -47,6 +47,7 @@ function storeOn(disk: CrashableMemoryDisk): SnapshotFileStore {
     disk,
     dir: DIR,
     clusterId: CLUSTER,
+    formatMark: { raise: (_format, done) => done(null) },
     names: filterSnapshotFileNames(namesIn(disk)),
     newest: null,
   });
@@ -62,7 +63,13 @@ function take(store: SnapshotFileStore, disk: CrashableMemoryDisk, machine: KvMa
   let taken: StoredSnapshot | null = null;
   using cut = createSnapshotChunkSource(machine, 100);
   // history-file.test.ts covers the history.
-  const state = { counts: cut.counts, history: null, next: () => cut.next(), [Symbol.dispose]: () => {} };
+  const state = {
+    counts: cut.counts,
+    usesBinaryKeys: cut.usesBinaryKeys,
+    history: null,
+    next: () => cut.next(),
+    [Symbol.dispose]: () => {},
+  };
   store.write(headAt(index), state, (error, snapshot) => {
     if (error !== null) throw error;
     taken = snapshot;

@@ -1,0 +1,69 @@
+import { expect } from 'vitest';
+import { sleep } from '../../src/base/clock.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
+import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import type { ConfigDifferences } from '../../src/lab/sim/faults/differences.ts';
+import { SimCluster, type SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
+import type { SimNode } from '../../src/lab/sim/machine/node.ts';
+import { simUrlOf } from '../../src/lab/sim/machine/node-settings.ts';
+import { BATCH_FEATURE } from '../../src/store/raft/members/features.ts';
+
+interface World {
+  readonly kv: ClusterClient;
+  readonly cluster: SimCluster;
+  readonly leader: SimNode;
+  readonly follower: SimNode;
+  readonly pause: (ms: number) => Promise<void>;
+  /** Restarts a node as one of release 0.4.0, or of the last release that `lacks` a feature. */
+  readonly downgrade: (node: SimNode, options?: { readonly losesDisk?: boolean; readonly lacks?: string }) => Promise<void>;
+  /** Sends one call to a node, without retries. */
+  readonly callAt: (node: SimNode, method: string, params: object) => Promise<unknown>;
+}
+
+/** Runs `test` in virtual time, on three nodes whose client has its session. */
+export async function inCluster(test: (world: World) => Promise<void>, options: Partial<SimClusterOptions> = {}): Promise<void> {
+  const random = createSeededRandom(1);
+  const differences: { -readonly [Name in keyof ConfigDifferences]: ConfigDifferences[Name] } = {
+    timeouts: 'none',
+    wrongList: null,
+  };
+  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
+  const common = { nodes: 3, segmentBytes: 1_048_576, valuesRepeat: true, differences, note: () => {} };
+  const cluster = new SimCluster({ random: random.fork('cluster'), ...timing, ...common, ...options });
+  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const kv = machine.connect();
+  const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
+  const downgrade: World['downgrade'] = async (node, { losesDisk = false, lacks = BATCH_FEATURE } = {}) => {
+    differences.older = { node: node.id, lacks };
+    if (losesDisk) cluster.replaceDisk(node);
+    else node.crash();
+    node.start();
+    await pause(3_000);
+  };
+  const callAt: World['callAt'] = async ({ id }, method, params) => {
+    const listeners = { onNotification: () => {}, onClose: () => {} };
+    const connection = await machine.dial({
+      url: simUrlOf(id),
+      token: SIM_TOKENS.client,
+      ca: null,
+      timeoutMs: 1_000,
+      ...listeners,
+    });
+    return connection.request(method, params, 1_000);
+  };
+  let hasEnded = false;
+  cluster.start();
+  const ended = kv.openSession({}).then(async () => {
+    await pause(200);
+    const leader = cluster.leader() ?? expect.fail('there is no leader');
+    const follower = [...cluster.nodes.values()].find((node) => node !== leader) ?? leader;
+    await test({ kv, cluster, leader, follower, pause, downgrade, callAt });
+  });
+  void Promise.allSettled([ended]).then(() => {
+    hasEnded = true;
+  });
+  expect(await cluster.queue.advance(120_000, () => hasEnded), 'the test ends').toBe(true);
+  await ended;
+}
