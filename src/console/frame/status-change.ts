@@ -1,6 +1,6 @@
 /** Classifies a change of status, to decide how soon the console redraws. Small fluctuations are ignored. */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { type MemberStatus, problemSignature } from '../../store/replica/status.ts';
+import { type MemberStatus, problemSignature, whyNotServing } from '../../store/replica/status.ts';
 
 /** `counters`: only indexes and counters have grown. `state`: a leader, term, role, fault or connection has changed. */
 export type Motion = 'none' | 'counters' | 'state';
@@ -41,7 +41,7 @@ const RUNNING = [
 
 function statusMotion(before: MemberStatus, after: MemberStatus): Motion {
   if (STANDING.some((field) => before[field] !== after[field])) return 'state';
-  if (before.divergence?.stopped !== after.divergence?.stopped || before.halted?.cause !== after.halted?.cause) return 'state';
+  if (whyNotServing(before) !== whyNotServing(after)) return 'state';
   if (problemSignature(before) !== problemSignature(after)) return 'state';
   return RUNNING.some((field) => before[field] !== after[field]) ? 'counters' : 'none';
 }

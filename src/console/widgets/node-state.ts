@@ -1,5 +1,6 @@
 import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { shapesOf } from './box.ts';
@@ -20,9 +21,8 @@ export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'l
   if (silence !== undefined) return state('no answer', 'paused', 'warn');
   if (node.state === 'paused') return state('paused', 'paused', 'warn');
   if (status === null) return state('starting', 'unknown', 'dim');
-  if (status.halted !== undefined) return state('halted', 'down', 'bad');
-  if (status.divergence?.stopped) return state('diverged', 'down', 'bad');
-  if (status.repairing) return state('repairing', 'follower', 'warn');
+  const reason = whyNotServing(status);
+  if (reason !== null) return hasWithdrawn(status) ? state(reason, 'down', 'bad') : state(reason, 'follower', 'warn');
   if (status.role === 'leader')
     return node.id === leader ? state('leader', 'leader', 'leader') : state('old leader', 'leader', 'warn');
   if (status.role === 'follower' || status.role === 'learner') return state(status.role, status.role, 'plain');

@@ -1,6 +1,7 @@
 /** Formats the cluster status as rows, for `status` in the shell, in the console and on the command line. */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
+import { whyNotServing } from '../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import { isServing } from '../explain/connectivity.ts';
@@ -67,9 +68,7 @@ function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: bo
   if (unknown !== undefined) return 'unknown';
   if (state !== 'up') return state;
   if (silence !== undefined || (status === null && !isLocal)) return 'not reached';
-  if (status?.halted !== undefined) return 'halted';
-  if (status?.divergence?.stopped) return 'diverged';
-  return status?.repairing ? 'repairing' : (status?.role ?? 'starting');
+  return status === null ? 'starting' : (whyNotServing(status) ?? status.role);
 }
 
 /** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose; 1 if it shows only a part of etcd. */

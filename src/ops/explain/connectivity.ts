@@ -11,6 +11,7 @@ import {
 } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/state-comparison.ts';
+import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
 /** Which nodes run, and which directed links (`from>to`) lose every message. */
@@ -25,8 +26,7 @@ export interface ClusterConnectivity {
 export const isUp = ({ state, unknown }: ObservedNode): boolean => state === 'up' && unknown === undefined;
 
 /** Whether a node counts as up. A diverged or halted node has a process, but neither serves nor votes. */
-export const isServing = (node: ObservedNode): boolean =>
-  isUp(node) && node.status?.divergence?.stopped !== true && node.status?.halted === undefined;
+export const isServing = (node: ObservedNode): boolean => isUp(node) && !hasWithdrawn(node.status);
 
 /** Whether a node runs from an outdated folder, and so refuses all peers. */
 export const isOutdated = ({ status }: ObservedNode): boolean => status?.divergence !== undefined && isFork(status.divergence);
@@ -177,11 +177,11 @@ export function maxVotersReachableByLeader(state: ClusterConnectivity): number {
 /** Maximum number of log entries by which a follower may lag and still replace a failed node, so that writes continue. */
 const CLOSE_ENTRIES = 4_096;
 
-/** Removes running nodes that cannot replace a failed one yet: starting, repairing, catching up or diverged. */
+/** Removes running nodes that cannot replace a failed one yet: those that start, catch up or do not serve. */
 export function withoutUnready(state: ClusterConnectivity, { leader, nodes }: ClusterStatus): ClusterConnectivity {
   const progress = nodes.find(({ id }) => id === leader)?.status;
   const isReady = ({ id, status }: ObservedNode): boolean => {
-    if (status === null || status.repairing || status.divergence?.stopped === true) return false;
+    if (status === null || whyNotServing(status) !== null) return false;
     const peer = progress?.peers.find((each) => each.id === id);
     if (progress == null || peer === undefined) return true;
     // Decides whether a follower is close to the leader. A new leader does not know its followers' progress yet, so the log

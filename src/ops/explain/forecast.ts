@@ -9,6 +9,7 @@ import { majority } from '../../base/majority.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import { isNodeFaultAction } from '../../store/fault/cluster-faults.ts';
 import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
+import { whyNotServing } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../cluster/driver.ts';
 import {
   type ClusterConnectivity,
@@ -92,7 +93,7 @@ function isCurrent(status: ClusterStatus, id: NodeId): boolean {
   const leader = findLeaderNode(status)?.status ?? null;
   const own = status.nodes.find((node) => node.id === id)?.status ?? null;
   if (own === null) return true;
-  if (own.repairing || own.divergence?.stopped || own.halted !== undefined) return false;
+  if (whyNotServing(own) !== null) return false;
   if (leader === null || leader.id === id) return true;
   const match = leader.peers.find((peer) => peer.id === id)?.matchIndex ?? own.lastIndex;
   return Math.max(match, own.lastIndex) >= leader.commitIndex - CLOSE_ENTRIES;

@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import {
@@ -29,7 +29,7 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
     return [`${id} is running, since its peers hear it, but it cannot be asked from here: ${node.silence}.`];
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
-  if (node.status.divergence?.stopped === true || node.status.halted !== undefined) return [];
+  if (hasWithdrawn(node.status)) return [];
   if (context.status.leader === id) return explainLeadership(context);
   const isLearner = node.status.role === 'learner';
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];

@@ -136,6 +136,19 @@ export interface MemberStatus extends RaftStatus, ProcessHealth {
   readonly uptimeMs: Millis;
 }
 
+/** Why a member whose process runs neither serves nor votes; null if it does both. */
+export function whyNotServing({ halted, divergence, repairing }: MemberStatus): 'halted' | 'diverged' | 'repairing' | null {
+  if (halted !== undefined) return 'halted';
+  if (divergence?.stopped === true) return 'diverged';
+  return repairing ? 'repairing' : null;
+}
+
+/** Whether a member is known to have left its cluster. One that repairs its log is on its way back. */
+export function hasWithdrawn(status: MemberStatus | null): boolean {
+  const reason = status && whyNotServing(status);
+  return reason !== null && reason !== 'repairing';
+}
+
 /** Two missed pings and half a second for a busy machine. */
 export const MAX_SILENT_MS = 2_500;
 

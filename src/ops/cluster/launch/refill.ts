@@ -5,7 +5,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import type { ClusterActionResult } from '../driver.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -74,8 +74,9 @@ async function waitForOtherNodes({ file, client }: RefillOptions, node: NodeId):
   }
 }
 
-function isCaughtUp({ id, repairing, divergence, halted }: MemberStatus, leader: MemberStatus): boolean {
-  if (repairing || divergence?.stopped === true || halted !== undefined) return false;
+function isCaughtUp(status: MemberStatus, leader: MemberStatus): boolean {
+  if (whyNotServing(status) !== null) return false;
+  const { id } = status;
   const match = id === leader.id ? leader.durableIndex : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
   return match >= leader.commitIndex;
 }

@@ -5,7 +5,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import type { MemberStatus } from '../../../store/replica/status.ts';
+import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -172,7 +172,7 @@ export function findBestElectionCandidate(statuses: readonly MemberStatus[], mem
     leader === null && (role === 'follower' || role === 'pre-candidate');
   if (statuses.length < needed || !statuses.every(isIdle)) return null;
   const [best] = statuses
-    .filter(({ divergence, halted, repairing }) => !repairing && !divergence?.stopped && halted === undefined)
+    .filter((status) => whyNotServing(status) === null)
     .sort(
       (one, other) => other.lastTerm - one.lastTerm || other.lastIndex - one.lastIndex || other.appliedIndex - one.appliedIndex,
     );

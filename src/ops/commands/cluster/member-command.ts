@@ -6,6 +6,7 @@ import { alignTextColumns } from '../../../base/text/columns.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { whyNotServing } from '../../../store/replica/status.ts';
 import type { ClusterStatus, Dialect, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { isServing, listVoters } from '../../explain/connectivity.ts';
@@ -153,7 +154,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
 function stateOf(node: ObservedNode): string {
   if (node.unknown !== undefined) return 'unknown';
   if (node.state !== 'up' || isServing(node)) return node.state;
-  return node.status?.halted === undefined ? 'diverged' : 'halted';
+  return (node.status && whyNotServing(node.status)) ?? node.state;
 }
 
 function roleOf({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'voter' | 'learner' | 'leaving' {

@@ -5,6 +5,7 @@ import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { compareKeys } from '../../../store/kv/key-order.ts';
+import { hasWithdrawn } from '../../../store/replica/status.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
 /** A key whose value differs from the leader's. `leader` is null if the leader does not have the key. */
@@ -27,9 +28,8 @@ export interface NodeDataDifference {
  */
 export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId): Promise<NodeDataDifference> {
   const { kv } = driver;
-  const status = driver.status().nodes.find(({ id }) => id === node)?.status;
-  const isStopped = status?.divergence?.stopped === true || status?.halted !== undefined;
-  const there: ReadOptions = { node, consistency: 'stale', ...(isStopped ? { diverged: true } : {}) };
+  const status = driver.status().nodes.find(({ id }) => id === node)?.status ?? null;
+  const there: ReadOptions = { node, consistency: 'stale', ...(hasWithdrawn(status) ? { diverged: true } : {}) };
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);
   const [own, others] = [rows(kv, { ...there, revision }), rows(kv, { revision: onLeader })];
