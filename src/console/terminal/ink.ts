@@ -3,7 +3,6 @@
 export {
   Box,
   type Key,
-  type RenderOptions,
   render,
   Text,
   Transform,

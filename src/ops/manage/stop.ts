@@ -2,7 +2,8 @@
 
 import { basename } from 'node:path';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import { findClusterFolder, removeCluster, stopCluster } from '../cluster/launch/lifecycle.ts';
+import { findClusterFolder } from '../cluster/files/find-cluster.ts';
+import { removeCluster, stopCluster } from '../cluster/launch/lifecycle.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';

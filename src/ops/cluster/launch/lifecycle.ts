@@ -17,7 +17,6 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import {
   type ClusterSelector,
   DEFAULT_CLUSTER_NAME,
-  findCluster,
   findClusterFolder,
   findMemberProcesses,
   type MemberWithProcess,
@@ -42,7 +41,6 @@ import { assertNoOccupiedPorts, findNodesWithOccupiedPorts } from './usable-port
 import type { ClusterLeaderInfo } from './wait-for-leader.ts';
 
 export type { ClusterStartProgress, StartClusterOptions } from './launch.ts';
-export { findCluster, findClusterFolder };
 
 const DEFAULT_COUNT = 5;
 
