@@ -11,8 +11,7 @@ import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../st
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { AddressAnswer, DiskSpace } from '../../store/replica/health.ts';
-import type { ClusterSettings, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { AddressAnswer, ClusterSettings, DiskSpace, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { Deployment } from './deployment/platform.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';

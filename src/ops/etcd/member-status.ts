@@ -4,8 +4,7 @@ import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../bas
 import { clamp } from '../../base/numbers.ts';
 import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
-import type { PeerConnectionStatus } from '../../store/replica/ports.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import type { MemberStatus, PeerConnectionStatus } from '../../store/replica/status.ts';
 import type { DatabaseSize } from '../cluster/driver.ts';
 import type { EtcdMember } from './members.ts';
 import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from './metrics-page.ts';

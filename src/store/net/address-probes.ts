@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/brand.ts';
-import type { AddressAnswer } from '../replica/health.ts';
+import type { AddressAnswer } from '../replica/status.ts';
 import { classifyConnectFailure } from './connect-problem.ts';
 
 /** While an address keeps failing in the same way, it is probed again after this long. */

@@ -4,7 +4,7 @@
  */
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
-import type { AddressAnswer } from '../replica/health.ts';
+import type { AddressAnswer } from '../replica/status.ts';
 
 const TIMEOUT_MS = 1_500;
 const MAX_REPLY_LENGTH = 2_048;

@@ -13,7 +13,7 @@ import { type Clock, sleep } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RaftStatus } from '../raft/messages.ts';
 import { tallyVotes } from '../raft/quorum.ts';
-import type { PeerConnectionStatus } from '../replica/ports.ts';
+import type { PeerConnectionStatus } from '../replica/status.ts';
 
 const POLL_MS = 5;
 

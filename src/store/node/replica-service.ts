@@ -27,11 +27,11 @@ import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pending-replies.ts';
-import type { PeerConnectionStatus, RaftLogStore, ReplicaClock } from '../replica/ports.ts';
+import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
 import { describeStateDivergence } from '../replica/state-comparison.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../replica/status.ts';
+import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic, PeerConnectionStatus } from '../replica/status.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
 import type { NodePublisher } from './publisher.ts';
 

@@ -18,11 +18,6 @@ export interface Halt {
 /** Whether a peer is the source of this halt. The node then keeps dialling, and may be refilled. */
 export const isVerdict = (cause: Halt['cause'] | undefined): boolean => cause === 'older-disk' || cause === 'second-copy';
 
-export interface HaltStatus extends Halt {
-  /** The cause and the remedy, in whole sentences. */
-  readonly detail: string;
-}
-
 export function describeHalt(id: string, { cause, file, peer, address, index }: Halt): string {
   const backup = `raftkv-tui backup FILE --from ${id}`;
   const elsewhere = address === undefined ? '' : ` at ${address}`;

@@ -3,13 +3,12 @@
  * steps of the hot path need no allocation.
  */
 
-import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
+import type { LogIndex, Millis, WallClockTime } from '../../base/brand.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
 import type { HardState, LogEntryId, SnapshotContentId, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
-import type { LinkHealth } from './health.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
 /** An error-first callback that receives either an error or a value; the other one is null. */
@@ -137,44 +136,4 @@ export interface ReplicaClock {
   after(delay: Millis, run: () => void): CancelFunction;
   /** Calls `run` after all network data that have already arrived were read: once per turn of the event loop. */
   soon(run: () => void): void;
-}
-
-/** State of a node's connection with one peer, as the node's status reports it. */
-export interface PeerConnectionStatus extends LinkHealth {
-  readonly peer: NodeId;
-  readonly connected: boolean;
-  readonly rttMs: number | null;
-  readonly queuedBytes: number;
-  /** The URL of the open connection; absent without one, and from nodes before release 0.4.0. */
-  readonly url?: string | undefined;
-  /** The peer's address in the log, if the open connection goes to another one. */
-  readonly movesTo?: string | undefined;
-  /** Set while the peer reports that it has no file descriptor left. */
-  readonly isOutOfFiles?: boolean | undefined;
-  /** Why the peer refuses this node's connection; absent if it does not refuse it. */
-  readonly refusal?: string | undefined;
-  /** Time since the peer was last heard, or since this node knows of it. Idle peers ping each second. Absent from older nodes. */
-  readonly silentMs?: number | undefined;
-  /** Why the last connection to the peer failed or ended; absent while one is open. */
-  readonly failure?: string | undefined;
-  /** A process with the peer's name that this node has refused in the last seconds. */
-  readonly refusedCopy?: RefusedCopy | undefined;
-  /** Set while the peer reports that its disk is full. */
-  readonly isFull?: boolean | undefined;
-}
-
-/** Where a process of a member runs. Clones have the same `url`. */
-export interface ProcessAddress {
-  /** The address in its own node.json. */
-  readonly url: string;
-  /** The IP address from which it connected. */
-  readonly ip: string;
-}
-
-export interface RefusedCopy {
-  /** `second`: another process of the member is connected. `older`: this node has seen a newer state of the member's disk. */
-  readonly kind: 'second' | 'older';
-  readonly copy: ProcessAddress;
-  /** Where the member's current disk is, or was last seen. */
-  readonly member: ProcessAddress;
 }

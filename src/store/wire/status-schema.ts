@@ -1,6 +1,6 @@
 /**
- * Schemas of the status that a node reports. The client publishes their types, and programs compile against those without zod, so
- * store/replica/status.ts spells them out. test/store/wire/published-types.test.ts keeps the two the same.
+ * The schemas of the status that a node reports. They are also the source of its types and their comments: after a change, run
+ * `npm run generate:status-types`. Any optional field may be absent from older nodes and recordings.
  */
 import { z } from 'zod';
 import {
@@ -17,7 +17,6 @@ import {
 import { lazyValue } from '../../base/once.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
 import { HALT_CAUSES } from '../replica/halt.ts';
-import { ADDRESS_ANSWER_KINDS } from '../replica/health.ts';
 
 const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
 const refusalField = z.enum(VOTE_REFUSAL_REASONS);
@@ -38,7 +37,12 @@ const peerProgress = lazyValue(() =>
   }),
 );
 
-const processAddress = () => z.object({ url: shortTextSchema, ip: shortTextSchema });
+const processAddress = lazyValue(() =>
+  z.object({
+    url: shortTextSchema.describe('The address in its own node.json, which clones share.'),
+    ip: shortTextSchema.describe('The IP address from which it connected.'),
+  }),
+);
 
 export const lifeSchema = z.string().regex(/^[0-9a-f]{16}$/);
 
@@ -52,7 +56,24 @@ export const haltSchema = lazyValue(() =>
   }),
 );
 
-export const addressAnswerSchema = () => z.object({ kind: z.enum(ADDRESS_ANSWER_KINDS), text: shortTextSchema });
+export const addressAnswerSchema = lazyValue(() =>
+  z.object({
+    kind: z
+      .enum(['node', 'other-program', 'closed', 'mute', 'nothing'])
+      .describe('`mute`: it accepts connections and says nothing. `nothing`: it accepts none.'),
+    text: shortTextSchema.describe('A clause that can follow `At HOST:PORT,`. It contains text from the other end.'),
+  }),
+);
+
+const refusedCopy = lazyValue(() =>
+  z.object({
+    kind: z
+      .enum(['second', 'older'])
+      .describe('`second`: another process of the member is connected. `older`: its disk was seen in a newer state.'),
+    copy: processAddress(),
+    member: processAddress(),
+  }),
+);
 
 const linkStatus = lazyValue(() =>
   z.object({
@@ -66,8 +87,7 @@ const linkStatus = lazyValue(() =>
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
     silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
     failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
-    refusedCopy: z
-      .object({ kind: z.enum(['second', 'older']), copy: processAddress(), member: processAddress() })
+    refusedCopy: refusedCopy()
       .optional()
       .describe("A second or older copy of the peer that was refused in the last seconds, and where the member's disk is."),
     isFull: z.boolean().optional().describe('Only while the peer reports that its disk is full.'),
@@ -91,17 +111,24 @@ const syncTimes = lazyValue(() =>
   }),
 );
 
+const storageLimitWarning = lazyValue(() =>
+  z.object({
+    refusesWrites: z.boolean().describe('Deletes are still accepted.'),
+    kind: z.enum(['quota', 'memory']).optional(),
+    detail: shortTextSchema.describe('Names the limit and how much of it is used, without a full stop.'),
+  }),
+);
+
 const roomFields = () => ({
   fullDisk: z
     .object({ dir: shortTextSchema })
     .optional()
     .describe('Only while the disk has no room for new writes: the directory of the node on that disk.'),
   dataBytes: nonNegativeIntSchema.optional().describe('The approximate memory of keys and values.'),
-  quotaBytes: nonNegativeIntSchema.optional().describe('The quota, if there is one.'),
-  shortage: z
-    .object({ refusesWrites: z.boolean(), kind: z.enum(['quota', 'memory']).optional(), detail: shortTextSchema })
+  quotaBytes: nonNegativeIntSchema
     .optional()
-    .describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
+    .describe('The limit of `dataBytes`, beyond which writes that enlarge the store are refused.'),
+  shortage: storageLimitWarning().optional().describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
 });
 
 const problemFields = () => ({
@@ -134,49 +161,79 @@ const problemFields = () => ({
   reloadFailure: shortTextSchema.optional().describe('Why the last reload of the tokens and certificates failed.'),
 });
 
-export const endedRunSchema = () =>
+export const endedRunSchema = lazyValue(() =>
   z.object({
     startedAt: finiteNumberSchema,
-    end: z.enum(['stopped', 'failed', 'killed']),
-    isOutOfMemory: z.boolean().optional(),
-  });
+    end: z
+      .enum(['stopped', 'failed', 'killed'])
+      .describe('`failed`: a fatal error. `killed`: it left no word, as after SIGKILL or a power failure.'),
+    isOutOfMemory: z
+      .boolean()
+      .optional()
+      .describe("The kernel killed a process of the node's cgroup for lack of memory before the next start."),
+  }),
+);
 
-export const fatalErrorSchema = () => z.object({ time: finiteNumberSchema, error: shortTextSchema });
+export const fatalErrorSchema = lazyValue(() => z.object({ time: finiteNumberSchema, error: shortTextSchema }));
+
+const restartReport = lazyValue(() =>
+  z.object({
+    count: nonNegativeIntSchema,
+    runs: z.array(endedRunSchema()).max(64).describe('The latest former processes, oldest first.'),
+    startedAt: finiteNumberSchema.describe('When the present process began to serve, in milliseconds since 1970.'),
+    lastFatal: fatalErrorSchema().optional(),
+  }),
+);
 
 /** Sizes are not limited to safe integers, since some file systems report the largest number that they can. */
+const diskSpace = lazyValue(() =>
+  z.object({
+    dir: shortTextSchema,
+    freeBytes: finiteNumberSchema,
+    totalBytes: finiteNumberSchema,
+    freeInodes: finiteNumberSchema.optional().describe('Absent if the file system has no fixed number of inodes.'),
+    totalInodes: finiteNumberSchema.optional(),
+  }),
+);
+
+const damagedFile = lazyValue(() => z.object({ file: shortTextSchema, detail: shortTextSchema }));
+
+const fileCheckReport = lazyValue(() =>
+  z.object({
+    checkedAt: finiteNumberSchema.optional().describe('When the last pass over the files ended. Absent during the first.'),
+    damaged: z.array(damagedFile()),
+  }),
+);
+
+const groupMemory = lazyValue(() =>
+  z.object({
+    group: shortTextSchema,
+    usedBytes: finiteNumberSchema.describe('Without the memory that the kernel can drop.'),
+    limitBytes: finiteNumberSchema,
+  }),
+);
+
+const tcpCounters = lazyValue(() =>
+  z.object({
+    sent: nonNegativeIntSchema,
+    resent: nonNegativeIntSchema,
+    outOfOrder: nonNegativeIntSchema.describe('A link that is cut causes retransmissions too, but none of these.'),
+  }),
+);
+
+/** What the process observes about itself and its machine. Simulated nodes report none of it. */
 const healthFields = () => ({
-  restarts: z
-    .object({
-      count: nonNegativeIntSchema,
-      runs: z.array(endedRunSchema()).max(64),
-      startedAt: finiteNumberSchema,
-      lastFatal: fatalErrorSchema().optional(),
-    })
+  restarts: restartReport()
     .optional()
     .describe('The number of former processes with this data folder, how the latest have ended, and the last fatal error.'),
-  space: z
-    .object({
-      dir: shortTextSchema,
-      freeBytes: finiteNumberSchema,
-      totalBytes: finiteNumberSchema,
-      freeInodes: finiteNumberSchema.optional(),
-      totalInodes: finiteNumberSchema.optional(),
-    })
+  space: diskSpace()
     .optional()
-    .describe('The file system of the data folder.'),
-  fileCheck: z
-    .object({
-      checkedAt: finiteNumberSchema.optional(),
-      damaged: z.array(z.object({ file: shortTextSchema, detail: shortTextSchema })),
-    })
-    .optional()
-    .describe("The result of the background check of the node's files."),
-  groupMemory: z
-    .object({ group: shortTextSchema, usedBytes: finiteNumberSchema, limitBytes: finiteNumberSchema })
+    .describe('The file system of the data folder. Totals leave out what is reserved for the superuser, as `df` does.'),
+  fileCheck: fileCheckReport().optional().describe("The result of the background check of the node's files."),
+  groupMemory: groupMemory()
     .optional()
     .describe('The cgroup with the lowest memory limit, if there is one, and the memory of all its processes.'),
-  tcp: z
-    .object({ sent: nonNegativeIntSchema, resent: nonNegativeIntSchema, outOfOrder: nonNegativeIntSchema })
+  tcp: tcpCounters()
     .optional()
     .describe('The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.'),
   stalledShare: finiteNumberSchema
@@ -192,14 +249,15 @@ const clocks = {
   uptimeMs: millisecondsSchema,
 };
 
-const etcdApiStatus = () =>
+const etcdApiStatus = lazyValue(() =>
   z.object({
     url: shortTextSchema,
     connections: nonNegativeIntSchema,
     watches: nonNegativeIntSchema,
     calls: z.record(shortTextSchema, nonNegativeIntSchema).describe('Since the start, by method.'),
     refusedClient: shortTextSchema.optional().describe('The address of a client whose calls HTTP/2 has refused lately.'),
-  });
+  }),
+);
 
 export const clusterSettingsSchema = lazyValue(() =>
   z.object({
@@ -213,14 +271,17 @@ export const clusterSettingsSchema = lazyValue(() =>
   }),
 );
 
-const limitUsage = () =>
+const limitUsage = lazyValue(() =>
   z.object({
     used: nonNegativeIntSchema,
     limit: nonNegativeIntSchema,
-    source: z.enum(['setting', 'files', 'memory']),
-    refused: nonNegativeIntSchema,
-    hasRefusedLately: z.boolean(),
-  });
+    source: z
+      .enum(['setting', 'files', 'memory'])
+      .describe('What sets the limit: node.json, the file descriptors or the memory.'),
+    refused: nonNegativeIntSchema.describe('Since the start.'),
+    hasRefusedLately: z.boolean().describe('Within the last minute.'),
+  }),
+);
 
 const configFields = () => ({
   connections: limitUsage()
@@ -231,69 +292,84 @@ const configFields = () => ({
   settings: clusterSettingsSchema().optional().describe('The settings in node.json that all members should share.'),
 });
 
-/** Schema of a node's status: everything that a member knows of itself. Times are milliseconds, sizes bytes. */
+export const configurationSchema = lazyValue(() => z.object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds }));
+
+const raftFields = () => ({
+  role: roleField,
+  term: raftTermSchema,
+  votedFor: nodeIdSchema.nullable(),
+  leader: nodeIdSchema.nullable(),
+  configuration: configurationSchema(),
+  lastIndex: logIndexSchema,
+  lastTerm: raftTermSchema,
+  commitIndex: logIndexSchema,
+  durableIndex: logIndexSchema,
+  repairing: z.boolean().describe('Its disk lost entries: it has no vote until a leader has restored them.'),
+  waitsFor: shortTextSchema.optional().describe('A sentence that says why the node does not participate yet.'),
+  appliedIndex: logIndexSchema,
+  snapshotIndex: logIndexSchema,
+  compactedIndex: logIndexSchema,
+  election: z
+    .object({ elapsedMs: millisecondsSchema, timeoutMs: millisecondsSchema })
+    .nullable()
+    .describe('How long the election timer has run, and when it expires. Null for a leader.'),
+  votes: z.object({ granted: nodeIds, refused: nodeIds }).nullable(),
+  peers: z.array(peerProgress()).max(64).describe('The progress of every other member if this node leads, and otherwise empty.'),
+  transferTo: nodeIdSchema.nullable(),
+});
+
 export const memberStatusSchema = lazyValue(() =>
-  z.object({
-    id: nodeIdSchema,
-    cluster: shortTextSchema,
-    version: shortTextSchema.optional().describe("Release of the node's program."),
-    role: roleField,
-    term: raftTermSchema,
-    votedFor: nodeIdSchema.nullable(),
-    leader: nodeIdSchema.nullable(),
-    configuration: z.object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds }),
-    lastIndex: logIndexSchema,
-    lastTerm: raftTermSchema,
-    commitIndex: logIndexSchema,
-    durableIndex: logIndexSchema,
-    repairing: z.boolean().describe('Its disk lost entries: it has no vote until a leader has restored them.'),
-    waitsFor: shortTextSchema.optional().describe('A sentence that says why the node does not participate yet.'),
-    appliedIndex: logIndexSchema,
-    snapshotIndex: logIndexSchema,
-    compactedIndex: logIndexSchema,
-    election: z.object({ elapsedMs: millisecondsSchema, timeoutMs: millisecondsSchema }).nullable(),
-    votes: z.object({ granted: nodeIds, refused: nodeIds }).nullable(),
-    peers: z.array(peerProgress()).max(64),
-    transferTo: nodeIdSchema.nullable(),
-    revision: revisionSchema,
-    keys: nonNegativeIntSchema,
-    sessions: nonNegativeIntSchema,
-    leases: nonNegativeIntSchema.optional().describe('The number of leases.'),
-    tail: z.object({ first: logIndexSchema, terms: z.array(raftTermSchema).max(1_024) }),
-    checkpoints: z
-      .array(z.object({ index: logIndexSchema, hash: nonNegativeIntSchema }))
-      .max(16)
-      .describe('Hashes of the state at multiples of 256 and at `appliedIndex`: equal on all members at an equal index.'),
-    divergence: z
-      .object({ index: logIndexSchema, from: nodeIds, stopped: z.boolean() })
-      .optional()
-      .describe(
-        'Its state after `index` differs from that of `from`. `stopped`: they are a majority, and this node does not serve.',
-      ),
-    links: z.array(linkStatus()).max(64),
-    queues: z.object({ proposals: nonNegativeIntSchema, reads: nonNegativeIntSchema, unsynced: nonNegativeIntSchema }),
-    loopDelay: z.object({ p99Ms: finiteNumberSchema, maxMs: finiteNumberSchema }),
-    sync: syncTimes(),
-    memoryBytes: nonNegativeIntSchema,
-    processor: z
-      .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })
-      .optional()
-      .describe('Processor time that the process has used since its start.'),
-    ...configFields(),
-    ...roomFields(),
-    ...problemFields(),
-    ...clocks,
-  }),
+  z
+    .object({
+      id: nodeIdSchema,
+      cluster: shortTextSchema,
+      version: shortTextSchema.optional().describe("Release of the node's program. Absent for release 0.1.0."),
+      ...raftFields(),
+      revision: revisionSchema,
+      keys: nonNegativeIntSchema,
+      sessions: nonNegativeIntSchema,
+      leases: nonNegativeIntSchema.optional().describe('The number of leases.'),
+      tail: z
+        .object({ first: logIndexSchema, terms: z.array(raftTermSchema).max(1_024) })
+        .describe('The terms of the newest entries: `terms[i]` belongs to index `first + i`.'),
+      checkpoints: z
+        .array(z.object({ index: logIndexSchema, hash: nonNegativeIntSchema }))
+        .max(16)
+        .describe('Hashes of the state at multiples of 256 and at `appliedIndex`: equal on all members at an equal index.'),
+      divergence: z
+        .object({ index: logIndexSchema, from: nodeIds, stopped: z.boolean() })
+        .optional()
+        .describe(
+          'Its state after `index` differs from that of `from`. `stopped`: they are a majority, and this node does not serve.',
+        ),
+      links: z.array(linkStatus()).max(64),
+      queues: z.object({ proposals: nonNegativeIntSchema, reads: nonNegativeIntSchema, unsynced: nonNegativeIntSchema }),
+      loopDelay: z.object({ p99Ms: finiteNumberSchema, maxMs: finiteNumberSchema }),
+      sync: syncTimes(),
+      memoryBytes: nonNegativeIntSchema,
+      processor: z
+        .object({ userMs: finiteNumberSchema, systemMs: finiteNumberSchema })
+        .optional()
+        .describe('Processor time that the process has used since its start.'),
+      ...configFields(),
+      ...roomFields(),
+      ...problemFields(),
+      ...clocks,
+    })
+    .describe(
+      'Everything that a member knows of itself. Times are milliseconds, sizes bytes. Its log is on its own disk up to ' +
+        '`durableIndex`, in its newest snapshot up to `snapshotIndex`, and deleted up to `compactedIndex`.',
+    ),
 );
 
-/** Schema of one entry of a node's Raft log, for display to people: `text` may be cut, and is not escaped for a terminal. */
+/** Schema of one entry of a node's Raft log, for display to people. */
 export const raftLogRowSchema = lazyValue(() =>
   z.object({
     index: logIndexSchema,
     term: raftTermSchema,
     kind: z.enum(['noop', 'command', 'config']),
     time: wallClockTimeSchema,
-    text: shortTextSchema,
+    text: shortTextSchema.describe('A short form of the command. It may be cut, and is not escaped for a terminal.'),
     members: z
       .object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds })
       .optional()
@@ -305,7 +381,7 @@ export const raftLogRowSchema = lazyValue(() =>
     request: z
       .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
       .nullable()
-      .describe('Identifies a write within its session; a retry has the same value.'),
+      .describe('Identifies a write within its session; a retry has the same value. Null without a session.'),
   }),
 );
 
@@ -335,7 +411,11 @@ export const raftEventSchema = lazyValue(() =>
   ]),
 );
 
-const numbered = { seq: nonNegativeIntSchema, node: nodeIdSchema, time: wallClockTimeSchema };
+const numbered = {
+  seq: nonNegativeIntSchema.describe('Counts the events of one process from 1, without gaps.'),
+  node: nodeIdSchema,
+  time: wallClockTimeSchema,
+};
 
 export const nodeEventSchema = lazyValue(() =>
   z.discriminatedUnion('topic', [
@@ -346,3 +426,26 @@ export const nodeEventSchema = lazyValue(() =>
 );
 
 export const nodeEventTopicSchema = z.enum(['raft', 'status', 'fault']);
+
+/** The types that build/status-types.ts writes, by name. */
+export const STATUS_TYPES = {
+  MemberStatus: memberStatusSchema,
+  NodeEvent: nodeEventSchema,
+  LogRow: raftLogRowSchema,
+  PeerConnectionStatus: linkStatus,
+  RefusedCopy: refusedCopy,
+  ProcessAddress: processAddress,
+  AddressAnswer: addressAnswerSchema,
+  StorageLimitWarning: storageLimitWarning,
+  LimitUsage: limitUsage,
+  EtcdApiStatus: etcdApiStatus,
+  ClusterSettings: clusterSettingsSchema,
+  RestartReport: restartReport,
+  EndedRun: endedRunSchema,
+  FatalError: fatalErrorSchema,
+  DiskSpace: diskSpace,
+  FileCheckReport: fileCheckReport,
+  DamagedFile: damagedFile,
+  GroupMemory: groupMemory,
+  TcpCounters: tcpCounters,
+} as const;

@@ -7,7 +7,7 @@ import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
 import { clusterStatusExitCode, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
-import type { PeerConnectionStatus } from '../../../src/store/replica/ports.ts';
+import type { PeerConnectionStatus } from '../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 

@@ -1,9 +1,16 @@
-/** The type checker runs these assertions: `npm run lint` fails if a field is in only a type or only its schema. */
-import { expectTypeOf, it } from 'vitest';
+/** The type checker runs the assertions about types: `npm run lint` fails if a field is in only a type or only its schema. */
+
+import { readFileSync } from 'node:fs';
+import { expect, expectTypeOf, it } from 'vitest';
+import { GENERATED_FILE, generateStatusTypes } from '../../../build/status-types.ts';
 import type { Inferred } from '../../../src/base/field-schemas.ts';
-import type { LogRow, MemberStatus, NodeEvent } from '../../../src/store/replica/status.ts';
+import type { RaftEvent, RaftStatus } from '../../../src/store/raft/messages.ts';
+import type { StateHashCheckpoint } from '../../../src/store/replica/checkpoints.ts';
+import type { Halt } from '../../../src/store/replica/halt.ts';
+import type { StateDivergence } from '../../../src/store/replica/state-comparison.ts';
+import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import type { TraceRecord } from '../../../src/store/replica/trace.ts';
-import type { memberStatusSchema, nodeEventSchema, raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
+import type { memberStatusSchema, raftEventSchema } from '../../../src/store/wire/status-schema.ts';
 import type { traceRecordSchema } from '../../../src/store/wire/trace-methods.ts';
 
 type Leaf = string | number | boolean | null | undefined;
@@ -15,14 +22,17 @@ type Differences<A, B> = Exclude<Paths<A>, Paths<B>> | Exclude<Paths<B>, Paths<A
 /** The Raft core's configuration has these fields, and a client's parser drops them. */
 type Dropped = `configuration.${'addresses' | 'joining' | 'removed'}${string}`;
 
-it('publishes the types that the schemas of statuses, log rows and events accept', () => {
+it('has generated the types of the status from the current schemas', () => {
+  expect(readFileSync(GENERATED_FILE, 'utf8'), 'run `npm run generate:status-types`').toBe(generateStatusTypes());
   expectTypeOf<Inferred<typeof memberStatusSchema>>().toExtend<MemberStatus>();
   expectTypeOf<MemberStatus>().toExtend<Inferred<typeof memberStatusSchema>>();
-  expectTypeOf<Differences<Inferred<typeof memberStatusSchema>, MemberStatus>>().toExtend<Dropped>();
-  expectTypeOf<LogRow>().toExtend<Inferred<typeof raftLogRowSchema>>();
-  expectTypeOf<Differences<Inferred<typeof raftLogRowSchema>, LogRow>>().toBeNever();
-  expectTypeOf<Inferred<typeof nodeEventSchema>>().toExtend<NodeEvent>();
-  expectTypeOf<Differences<Inferred<typeof nodeEventSchema>, NodeEvent>>().toExtend<`status.${Dropped}`>();
+});
+
+it('has a field in the schema for everything that the Raft core and the replica report', () => {
+  type Reported = RaftStatus & { halted: Halt; divergence: StateDivergence; checkpoints: StateHashCheckpoint };
+  expectTypeOf<Exclude<Paths<Reported>, Paths<Inferred<typeof memberStatusSchema>>>>().toExtend<Dropped>();
+  expectTypeOf<Inferred<typeof raftEventSchema>>().toExtend<RaftEvent>();
+  expectTypeOf<Differences<Inferred<typeof raftEventSchema>, RaftEvent>>().toBeNever();
 });
 
 it('publishes the type that the schema of trace records accepts', () => {

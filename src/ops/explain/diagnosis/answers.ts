@@ -1,6 +1,6 @@
 /** Reports what answers at an address that fails. An error of TLS or HTTP says something about a node only if a node has sent it. */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
-import type { AddressAnswer } from '../../../store/replica/health.ts';
+import type { AddressAnswer } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding } from '../finding.ts';
 import { addressOf, isLocal, onMachines, startNodes } from './remedies.ts';

@@ -2,7 +2,7 @@
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
-import type { PeerConnectionStatus } from '../../../store/replica/ports.ts';
+import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';

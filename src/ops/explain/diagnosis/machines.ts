@@ -3,7 +3,7 @@ import { majority } from '../../../base/majority.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import type { DiskSpace } from '../../../store/replica/health.ts';
+import type { DiskSpace } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';

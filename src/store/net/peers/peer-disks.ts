@@ -6,7 +6,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
 import { isVerdict } from '../../replica/halt.ts';
-import type { ProcessAddress, RefusedCopy } from '../../replica/ports.ts';
+import type { ProcessAddress, RefusedCopy } from '../../replica/status.ts';
 import { MAX_SILENT_MS } from '../../replica/status.ts';
 import { type Applicant, adoptDisk, judgeDisk, type KnownDisk } from './disk-judge.ts';
 import { type DiskPosition, type DiskRefusal, type DiskReport, isAtLeast } from './disk-messages.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readProcFile } from '../../../base/platform.ts';
-import type { GroupMemory } from '../../replica/health.ts';
+import type { GroupMemory } from '../../replica/status.ts';
 
 /** Where the kernel describes the cgroups. Tests pass their own. */
 export interface CgroupSource {

@@ -1,6 +1,6 @@
 /** Measures the free space and inodes of a file system. */
 import { statfs } from 'node:fs/promises';
-import type { DiskSpace } from '../../replica/health.ts';
+import type { DiskSpace } from '../../replica/status.ts';
 
 export async function measureSpace(dir: string): Promise<DiskSpace | undefined> {
   const found = await statfs(dir).catch(() => null);

@@ -3,7 +3,7 @@ import { defined } from '../../../base/defined.ts';
 import { AddressProbes } from '../../net/address-probes.ts';
 import { classifyConnectFailure } from '../../net/connect-problem.ts';
 import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../replica/health.ts';
-import type { PeerConnectionStatus } from '../../replica/ports.ts';
+import type { PeerConnectionStatus } from '../../replica/status.ts';
 
 export const LINK_WINDOW_MS = 30_000;
 const RESTART_WINDOW_MS = 600_000;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { Halt } from '../../../../src/store/replica/halt.ts';
-import type { PeerConnectionStatus } from '../../../../src/store/replica/ports.ts';
+import type { PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakePeer, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 

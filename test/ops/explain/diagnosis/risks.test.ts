@@ -4,9 +4,7 @@ import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
 import { describeFatalErrors } from '../../../../src/ops/explain/diagnosis/restarts.ts';
-import type { EndedRun } from '../../../../src/store/replica/health.ts';
-import type { PeerConnectionStatus } from '../../../../src/store/replica/ports.ts';
-import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import type { EndedRun, MemberStatus, PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
