@@ -7,6 +7,8 @@ export interface NodeConnection {
   readonly clusterId?: string | undefined;
   /** The node that relays the connection, if it is not a direct one. */
   readonly relayedBy?: string | undefined;
+  /** The time since a response, or a part of a large call or response, has last crossed the connection. */
+  readonly stalledMs?: number | undefined;
   /**
    * Sends one request to the connected node. Rejects with the node's RpcError, or with UNKNOWN_OUTCOME if the connection closed
    * or `timeoutMs` passed before a response: the request may have been executed.

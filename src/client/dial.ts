@@ -89,6 +89,10 @@ class OpenConnection implements NodeConnection {
     return this.#socket.isOpen;
   }
 
+  get stalledMs(): number {
+    return this.#socket.stalledMs;
+  }
+
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
     return this.#batcher.request(method, params, timeoutMs);
   }

@@ -204,7 +204,7 @@ export class LeaderFinder {
     if (leader !== null) return leader !== silent;
     if (follower === null || follower.endpoint === silent || this.#target === silent) return false;
     const allowedMs = this.#pool.stretch(UNREACHABLE_AFTER_MS) + (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
-    if (this.#probes.silenceMs(silent) > allowedMs) return true;
+    if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent)) return true;
     const status = this.#probes.lastAnswer(silent)?.status ?? null;
     return status !== null && (status.term < follower.term || (status.role !== 'leader' && status.leader === null));
   }
@@ -393,7 +393,7 @@ export class LeaderFinder {
     // A survey may end before a node has had the time to respond.
     const isUnreachable = (endpoint: NodeEndpoint): boolean =>
       this.#unreachable.has(endpoint) || !this.#probes.isAsking(endpoint) || this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
-    const unreachable = failed.filter(isUnreachable);
+    const unreachable = failed.filter((endpoint) => isUnreachable(endpoint) && !this.#probes.isAdvancing(endpoint));
     this.#unreachable.clear();
     for (const endpoint of unreachable) this.#unreachable.add(endpoint);
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.

@@ -8,6 +8,7 @@ import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 const PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;
 /** A machine that has lost power has forgotten its connections, but the client learns that only when it sends something. */
 const REMIND_AFTER_MS = 1_000;
+const STALLED_AFTER_MS = 500;
 
 const RoleStatus = z.object({
   id: z.string().min(1).max(64),
@@ -70,6 +71,11 @@ export class RoleProbes {
   silenceMs(endpoint: NodeEndpoint): number {
     const now = this.#pool.runtime.clock.now();
     return now - (this.#pending.get(endpoint)?.askedAt ?? now);
+  }
+
+  /** Whether other calls to the node are advancing. On a narrow link, the question about its role is queued after them. */
+  isAdvancing(endpoint: NodeEndpoint): boolean {
+    return (this.#pool.current(endpoint)?.stalledMs ?? Number.POSITIVE_INFINITY) < STALLED_AFTER_MS;
   }
 
   lastAnswer(endpoint: NodeEndpoint): RoleAnswer | null {

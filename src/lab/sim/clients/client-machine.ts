@@ -72,6 +72,9 @@ export function withTap(dial: NodeDialer, tap: RequestTap): NodeDialer {
       get open() {
         return connection.open;
       },
+      get stalledMs() {
+        return connection.stalledMs;
+      },
       clusterId: connection.clusterId,
       request: tap(new URL(options.url).hostname, (method, params, timeoutMs) => connection.request(method, params, timeoutMs)),
       close: () => connection.close(),

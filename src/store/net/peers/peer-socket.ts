@@ -6,7 +6,6 @@ import type { AppendReply, RaftMessage } from '../../raft/messages.ts';
 import { decodeRaftFrame, encodeRaftFrame } from '../../wire/raft-frames.ts';
 import type { DialHost } from '../connect.ts';
 import type { onClientWork } from '../long-turn.ts';
-import { connectionFeatures } from '../rpc/connection-features.ts';
 import { FrameWriter, flushQueuedWebSocketFrames } from '../rpc/frame-writer.ts';
 import { type ConnectionLivenessOptions, LivenessMonitor } from '../rpc/liveness-monitor.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -64,7 +63,6 @@ export class PeerSocket {
       },
       () => this.#notePart(),
     );
-    if (options.onPart !== undefined) onPartialFrame(socket, () => this.#notePart());
     // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
@@ -82,6 +80,7 @@ export class PeerSocket {
       measures: true,
       paused: () => false,
       onDead: (why) => this.#abort(why),
+      onPart: () => this.#notePart(),
       isCut: options.isCut,
       pingText: options.pingText,
       onRoundTrip: options.onRoundTrip,
@@ -178,24 +177,6 @@ export class PeerSocket {
     this.#options.log('info', 'connection cut', { peer: this.#options.peer, why });
     this.#socket.terminate();
   }
-}
-
-/**
- * Calls `listener` for each piece of the stream that completes no frame. Pings and reports must not count, since a node also sends
- * them when it does not lead. The WebSocket has subscribed to the stream first, so it has parsed the piece by then.
- */
-function onPartialFrame(socket: FrameSocket, listener: () => void): void {
-  let hasFrame = false;
-  const noteFrame = (): void => {
-    hasFrame = true;
-  };
-  socket.on('message', noteFrame);
-  socket.on('ping', noteFrame);
-  socket.on('pong', noteFrame);
-  connectionFeatures(socket).stream?.on('data', () => {
-    if (!hasFrame) listener();
-    hasFrame = false;
-  });
 }
 
 /** A follower that has synced several appends at once acknowledges only the newest. */

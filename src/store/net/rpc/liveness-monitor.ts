@@ -20,6 +20,8 @@ export interface ConnectionLivenessOptions {
   /** While reading is paused, pongs cannot arrive, so silence does not prove that the connection is dead. */
   readonly paused: () => boolean;
   readonly onDead: (why: string) => void;
+  /** Called when bytes of a frame have arrived, and the rest is still on its way. */
+  readonly onPart?: () => void;
   /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
   readonly isCut?: (() => boolean) | undefined;
   /** Returns the text that the next ping carries. Default: none. */
@@ -33,7 +35,8 @@ export class LivenessMonitor {
   #cancelRounds: CancelTimer | undefined;
   #roundMs = 0;
   #heard = true;
-  #bytesRead = 0;
+  /** Whether the piece of the stream that is being read has completed a frame. */
+  #hasFrame = false;
   /** Number of pings that the other end has not answered since it was last heard from. */
   #unanswered = 0;
   #pings = 0;
@@ -47,6 +50,8 @@ export class LivenessMonitor {
     this.#options = options;
     socket.on('pong', () => this.#pong());
     socket.on('ping', () => this.#onPing());
+    // The WebSocket has subscribed to the stream first, so it has parsed each piece by then.
+    connectionFeatures(socket).stream?.on('data', () => this.#onData());
     this.#arm();
     this.#ping();
   }
@@ -58,6 +63,7 @@ export class LivenessMonitor {
 
   /** Called for each received frame, which proves that the connection works: unanswered pings no longer count. */
   heard(): void {
+    this.#hasFrame = true;
     this.#heard = true;
   }
 
@@ -85,10 +91,7 @@ export class LivenessMonitor {
     this.#arm();
     this.#pings = 0;
     if (this.#options.paused()) return;
-    // On a slow link, one large frame can take longer than the pings allow, and the answers to them wait behind it.
-    const bytesRead = bytesReadFrom(this.#socket);
-    if (this.#heard || bytesRead !== this.#bytesRead) this.#unanswered = 0;
-    this.#bytesRead = bytesRead;
+    if (this.#heard) this.#unanswered = 0;
     if (this.#unanswered >= MAX_MISSED_PINGS) {
       this.#options.onDead('no answer to pings');
       return;
@@ -112,8 +115,15 @@ export class LivenessMonitor {
     this.#socket.ping(this.#options.pingText?.());
   }
 
+  /** On a slow link, one large frame can take longer than the pings allow, and the answers to them are queued after it. */
+  #onData(): void {
+    this.#unanswered = 0;
+    if (!this.#hasFrame) this.#options.onPart?.();
+    this.#hasFrame = false;
+  }
+
   #pong(): void {
-    this.#heard = true;
+    this.heard();
     if (this.#sentAt === null) return;
     const took = this.#options.clock.now() - this.#sentAt;
     this.#sentAt = null;
@@ -122,13 +132,8 @@ export class LivenessMonitor {
   }
 
   #onPing(): void {
-    this.#heard = true;
+    this.heard();
     this.#pings += 1;
     if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');
   }
-}
-
-function bytesReadFrom(socket: FrameSocket): number {
-  const { stream } = connectionFeatures(socket);
-  return stream !== null && 'bytesRead' in stream ? Number(stream.bytesRead) : 0;
 }

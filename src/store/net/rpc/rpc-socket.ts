@@ -26,6 +26,9 @@ import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, refuseUnparsedCall } 
 const GOING_AWAY = 1001;
 /** The reason with which a stopping node states that it has answered every call that it ran. */
 const DRAINED = 'drained';
+/** The text of the pings by which a node reports that a large call is arriving. Older clients ignore the text of a ping. */
+const RECEIVING = 'receiving';
+const RECEIVING_EVERY_MS = 100;
 const TRY_AGAIN_LATER = 1013;
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
@@ -47,6 +50,9 @@ export class RpcSocket {
   readonly #liveness: LivenessMonitor;
   readonly #closeListeners: (() => void)[] = [];
   #badFrames = 0;
+  /** When the frame that is arriving has begun, or was last reported; null between frames. */
+  #partAt: number | null = null;
+  #progressAt = Number.NEGATIVE_INFINITY;
   #refusal: { readonly kind: ErrorKind; readonly onRefused: () => void } | null = null;
 
   constructor(socket: FrameSocket, options: RpcSocketOptions) {
@@ -82,6 +88,7 @@ export class RpcSocket {
       measures: false,
       paused: () => socket.isPaused,
       onDead: (why) => this.#abort(why),
+      onPart: () => this.#onPart(),
     });
     this.#listen();
   }
@@ -107,6 +114,11 @@ export class RpcSocket {
 
   get sendsBinaryKeys(): boolean {
     return connectionFeatures(this.#socket).sendsBinaryKeys;
+  }
+
+  /** The time since this end's calls have last advanced: a response has arrived, or a part of a large call or response. */
+  get stalledMs(): number {
+    return this.#options.clock.now() - this.#progressAt;
   }
 
   get pendingRequests(): number {
@@ -171,13 +183,28 @@ export class RpcSocket {
     const { log, role } = this.#options;
     this.#socket.on('message', (data: Buffer, isBinary) => {
       this.#liveness.heard();
+      this.#partAt = null;
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else if (this.link?.isFaulty) this.link.pass('requests', data.length, () => this.#admission.receive(data));
       else this.#admission.receive(data);
     });
+    if (role === 'server')
+      this.#socket.on('ping', (text) => {
+        if (text.toString() === RECEIVING) this.#progressAt = this.#options.clock.now();
+      });
     // A protocol error of the other end is only logged: the socket then closes, which is handled by the listener for `close`.
     this.#socket.on('error', (error) => log('debug', 'socket error', { role, error: error.message }));
     this.#socket.on('close', (code, reason) => this.#onClosed(code, reason.toString()));
+  }
+
+  /** A client's other requests are queued after its large call. Without a sign, it would give up and send the call again. */
+  #onPart(): void {
+    const now = this.#options.clock.now();
+    this.#partAt ??= now;
+    if (now - this.#partAt < RECEIVING_EVERY_MS || !this.isOpen) return;
+    this.#partAt = now;
+    if (this.role === 'server') this.#progressAt = now;
+    else if (this.#socket.bufferedAmount === 0) this.#socket.ping(RECEIVING);
   }
 
   #parse(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
@@ -185,8 +212,12 @@ export class RpcSocket {
     if (!this.isOpen) return;
     const frame = parseRpcFrame(data.toString(), this.#limits.frames);
     if (frame.type === 'calls') onCalls(frame);
-    else if (frame.type === 'replies') for (const reply of frame.replies) this.#calls.settle(reply);
-    else this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
+    else if (frame.type === 'replies') {
+      const waiting = this.#calls.size;
+      for (const reply of frame.replies) this.#calls.settle(reply);
+      // Responses that come too late are no reason to stay with a node.
+      if (this.#calls.size < waiting) this.#progressAt = this.#options.clock.now();
+    } else this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
   }
 
   #serve(frame: RpcCallFrame, bytes: number): void {

@@ -18,14 +18,16 @@ afterEach(() => {
 /** A connection whose other end never answers, and the number of pings that it was sent. */
 function watched(measures: boolean, leastMs?: () => number) {
   const socket = Object.assign(new EventEmitter(), { readyState: 1, OPEN: 1, ping: vi.fn() });
-  const onDead = vi.fn();
-  const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead };
+  const stream = new PassThrough();
+  rememberConnectionFeatures(socket as unknown as WebSocket, stream, {});
+  const [onDead, onPart] = [vi.fn(), vi.fn()];
+  const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead, onPart };
   const liveness = new LivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {
     vi.advanceTimersByTime(EVERY_MS);
     return socket.ping.mock.calls.length;
   };
-  return { liveness, onDead, round, socket };
+  return { liveness, onDead, onPart, round, socket, stream };
 }
 
 describe('a sign of life', () => {
@@ -39,11 +41,9 @@ describe('a sign of life', () => {
   });
 
   it('is any part of a large frame, and pings continue meanwhile, so that the sender hears this end', () => {
-    const { liveness, onDead, round, socket } = watched(false);
-    const stream = Object.assign(new PassThrough(), { bytesRead: 0 });
-    rememberConnectionFeatures(socket as unknown as WebSocket, stream, {});
+    const { liveness, onDead, round, stream } = watched(false);
     for (let rounds = 1; rounds <= 6; rounds += 1) {
-      stream.bytesRead += 1_000;
+      stream.emit('data');
       expect(round()).toBe(rounds);
     }
     round();
@@ -87,5 +87,16 @@ it('pings from within a long turn, in which no timer runs and no ping is answere
     return socket.ping.mock.calls.length;
   };
   expect([0.9, 1, 1.9, 2].map((rounds) => pingsAt(rounds * EVERY_MS))).toEqual([1, 2, 2, 3]);
+  liveness.stop();
+});
+
+it('reports the pieces of an incomplete frame, but not whole frames or pings', () => {
+  const { liveness, onPart, socket, stream } = watched(true);
+  const parts = [() => {}, () => liveness.heard(), () => socket.emit('ping'), () => socket.emit('pong'), () => {}].map((parse) => {
+    parse();
+    stream.emit('data');
+    return onPart.mock.calls.length;
+  });
+  expect(parts).toEqual([1, 1, 1, 1, 2]);
   liveness.stop();
 });
