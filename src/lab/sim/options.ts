@@ -14,6 +14,7 @@ import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
+import { fitSnapshotPieces, fitsLeases, fitToDistances } from './exemptions.ts';
 import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
 import { randomFirstStart, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
@@ -219,7 +220,8 @@ function addBursts(options: SimOptions, overrides: SimOptionOverrides): SimOptio
 
 function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
   const drawn = { ...usual, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
-  return addPrograms(spreadOut(vary({ ...drawn, drawsEdges: false, programs: null, distances: null }), overrides), overrides);
+  const distances = drawDistances(usual.seed, overrides.distant);
+  return addPrograms(fitToDistances(vary({ ...drawn, drawsEdges: false, programs: null, distances })), overrides);
 }
 
 /** Programs need transactions, and as many replies in each session as the client counts on. */
@@ -243,24 +245,6 @@ function drawDiskTrouble(
   return { folders, hardship: isTooSlow ? null : hardship, lostDisks: folders === 'all' ? 'none' : lostDisks };
 }
 
-/**
- * Puts the nodes of some seeds in distant regions. Drops the options with which no cluster could keep up at a distance: a few entries or bytes for each round trip, election
- * timeouts shorter than a round trip, and values of a megabyte on a narrow link.
- */
-function spreadOut(near: SimOptions, { distant }: SimOptionOverrides): SimOptions {
-  const distances = drawDistances(near.seed, distant);
-  if (distances === null) return near;
-  const { differences, limits, drawsEdges } = near;
-  const { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries } = { ...LIMITS, ...limits };
-  const snapshotPieceBytes = drawsEdges ? LIMITS.snapshotPieceBytes : 4_096;
-  return {
-    ...near,
-    distances: drawsEdges ? { ...distances, bytesPerMs: null } : distances,
-    differences: differences.timeouts === 'each process' ? { ...differences, timeouts: 'none' } : differences,
-    limits: { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries, snapshotPieceBytes },
-  };
-}
-
 /** Gives some seeds an older release, and either values at the real limits or small limits and shared sessions. */
 function vary(usual: SimOptions): SimOptions {
   const { differences, limits, nodes, seed, snapshotEntries, transactions } = usual;
@@ -277,7 +261,7 @@ function vary(usual: SimOptions): SimOptions {
     const shared = randomizeSimSessionSharing(options, seed);
     const lacksBatches = !hasOlder && shared.burstMs !== undefined && random.next() < 0.25;
     const mixed = { ...shared, differences: { ...differences, older: { ...older, lacks: BATCH_FEATURE } } };
-    return fitLogToClients(randomizeSimSmallLimits(lacksBatches ? mixed : shared, seed));
+    return fitSnapshotPieces(randomizeSimSmallLimits(lacksBatches ? mixed : shared, seed));
   }
   return {
     ...options,
@@ -303,31 +287,6 @@ function drawAims({
   const quotaBytes = random.next() < 0.1 ? Math.ceil(keys * (128 + valueUnits / 2) * (0.5 + random.next() / 2)) : null;
   const aimsFaults = random.next() < (memberChanges > 0 || quotaBytes !== null ? 0.9 : 0.5);
   return { quotaBytes, aimsFaults, cutsAreFirewalls: random.next() < 0.5 };
-}
-
-const MANY_CLIENTS = 16;
-const MIN_CALLS_FOR_MANY = 8;
-const MIN_PIECE_FOR_MANY = 300;
-
-/** Drops the limits that allow one or two calls per round trip, since the cluster could never keep up with so many callers. */
-function fitLogToClients(options: SimOptions): SimOptions {
-  if (options.clients < MANY_CLIENTS) return options;
-  const { appendBytes, appendEntries, inflightAppends, inflightBytes, uncommittedBytes, ...limits } = options.limits;
-  if (limits.uncommittedEntries !== undefined)
-    limits.uncommittedEntries = Math.max(limits.uncommittedEntries, options.clients >> 2);
-  // Their sessions make snapshots large.
-  if (limits.snapshotPieceBytes !== undefined)
-    limits.snapshotPieceBytes = Math.max(limits.snapshotPieceBytes, MIN_PIECE_FOR_MANY, options.valueUnits);
-  const { sessionLimits, queueLimits } = options.memberLimits;
-  const memberLimits = {
-    ...options.memberLimits,
-    sessionLimits: { ...sessionLimits, sessionReplies: Math.max(sessionLimits.sessionReplies, MIN_CALLS_FOR_MANY) },
-    queueLimits: {
-      proposalQueue: Math.max(queueLimits.proposalQueue, MIN_CALLS_FOR_MANY),
-      readQueue: Math.max(queueLimits.readQueue, MIN_CALLS_FOR_MANY),
-    },
-  };
-  return { ...options, limits, memberLimits };
 }
 
 /** Draws how the nodes' settings differ, how the cluster starts, and which nodes lose their disks. */
@@ -406,10 +365,6 @@ function drawLeases(seed: number): SimLeaderLeaseOptions | null {
   const share = random.next() < 0.5 ? 1 : 0.5;
   const { slowest, fastest } = SIM_EXTREME_CLOCK_RATES;
   return { leaseMs: clocksRunAlike ? LIMITS.electionMs : (LIMITS.electionMs * slowest) / fastest, clocksRunAlike, share };
-}
-
-function fitsLeases(kind: SimFaultKind, { clocksRunAlike }: SimLeaderLeaseOptions): boolean {
-  return kind !== 'clock-leap' && !(kind === 'clock-rate' && clocksRunAlike);
 }
 
 /** Each seed has its own selection, so that rare combinations are common in some seeds. */

@@ -2,7 +2,7 @@
  * Limits how long simulated clusters may take to serve every client again after all faults are healed. A single slow
  * seed is acceptable, since votes can split repeatedly; many are not.
  */
-import { slowdownOf } from './machine/distances.ts';
+import { slowdownOf } from './exemptions.ts';
 import type { SimResult } from './run.ts';
 
 /**
@@ -17,7 +17,7 @@ const QUANTILE = 0.99;
 
 /** The recovery time of a seed, divided by the factor that its distances allow; null if it did not recover. */
 function scaledRecoveryMs({ figures, options }: Pick<SimResult, 'figures' | 'options'>): number | null {
-  return figures.progressMs === null ? null : figures.progressMs / slowdownOf(options.distances);
+  return figures.progressMs === null ? null : figures.progressMs / slowdownOf(options);
 }
 
 export function computeSimRecoveryP99Ms(seeds: readonly Pick<SimResult, 'figures' | 'options'>[]): number | null {

@@ -15,14 +15,15 @@ import { type SimClientRequest, type SimHistoryOperation, type SimOperationResul
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
+import { leaseQueueMs, PROGRESS_MS, slowdownOf } from './exemptions.ts';
 import { SimFaultInjector } from './faults/fault-injector.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
 import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks, writeSteadily } from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
+import { floodNarrowLinks } from './faults/large-writes.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
-import { slowdownOf } from './machine/distances.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimOptions } from './options.ts';
 import { SnapshotMonitor } from './snapshot-monitor.ts';
@@ -74,15 +75,11 @@ export interface SimStatistics {
   readonly historyChecked: boolean | null;
 }
 
-/** Maximum virtual milliseconds until a healed simulated cluster has served every client, and again until all nodes are equal. */
-const TIMEOUT_MS = 15_000;
 const SUPERVISOR_MS = 500;
 /** An election is acceptable for this long after a new fault. For as long again, there must be none. */
 const SETTLING_MS = 3_000;
 const STEADY_LOAD_SHARE = 0.2;
 const LAST_LINES = 40;
-/** The most that a leader needs for one entry: it retries a refused one after 100 ms, and commits within as long. */
-const ENTRY_MS = 200;
 /** Maximum number of search states that the linearizability check of a simulated run may visit. */
 const SEARCH_BUDGET = 1_000_000;
 
@@ -119,7 +116,7 @@ class Simulation {
     const random = createSeededRandom(options.seed);
     const note = (who: string, what: string | RaftMessage): void => this.#trace.note(who, what);
     this.#setting = setting;
-    this.#slowdown = slowdownOf(options.distances);
+    this.#slowdown = slowdownOf(options);
     this.#schedule = setting.schedule ?? randomFaultSchedule(options, random.fork('nemesis'));
     const { nodes, latencyMs, syncMs, segmentBytes, leases, limits, memberLimits, applySlice } = options;
     const onDown = (node: SimNode, byItself: boolean): void => {
@@ -224,6 +221,8 @@ class Simulation {
     );
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     await this.#waitForLeases();
+    await floodNarrowLinks(this.#cluster, this.#setting.options.distances);
+    await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
     await this.#refillAtDistance();
     await this.#endure('slow-disks', slowAllDisks);
     await this.#endure('rot-in-use', rotInUse);
@@ -292,12 +291,11 @@ class Simulation {
     const { leases } = referee.model;
     if (leases.size === 0) return;
     const since = queue.now;
-    // If the simulated log accepts few entries at a time, leases end one after the other.
-    const queueMs = this.#setting.options.limits.uncommittedEntries === undefined ? 0 : leases.size * ENTRY_MS;
+    const queueMs = leaseQueueMs(this.#setting.options, leases.size);
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
     // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
-    await this.#cluster.until(() => leases.size === 0 || isOver(), limitMs + TIMEOUT_MS);
+    await this.#cluster.until(() => leases.size === 0 || isOver(), limitMs + PROGRESS_MS);
     assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
       limitMs,
       leases: [...leases],
@@ -370,7 +368,7 @@ class Simulation {
   }
 
   async #until(what: string, done: () => boolean): Promise<void> {
-    const limitMs = TIMEOUT_MS * this.#slowdown;
+    const limitMs = PROGRESS_MS * this.#slowdown;
     assert(await this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
   }
 

@@ -1,6 +1,7 @@
 /** The callers of a run and the clients that they use: draws their operations and collects the results. */
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { mayStarveCallers } from '../exemptions.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimOptions } from '../options.ts';
 import { CallMonitor } from './call-monitor.ts';
@@ -35,6 +36,7 @@ const SEQUENCE_BASES = [2 ** 32 - 5, 2 ** 48 - 5, Number.MAX_SAFE_INTEGER - 1e7]
 
 export class SimWorkload {
   readonly #callers: readonly SimCaller[];
+  readonly #mayStarve: boolean;
   readonly #shared: SharedClient[] = [];
   readonly #operations: SimHistoryOperation[] = [];
   /** When the latest successful put began. Progress by reads alone would hide a leader that refuses all writes. */
@@ -45,6 +47,7 @@ export class SimWorkload {
 
   constructor(options: SimOptions, random: RandomSource, parts: WorkloadParts) {
     const { cluster, plants } = parts;
+    this.#mayStarve = mayStarveCallers(options);
     const monitor = new CallMonitor(cluster);
     cluster.callProbeOf = (node) => monitor.probeOf(node);
     const onOperation = (operation: SimHistoryOperation): void => {
@@ -125,6 +128,7 @@ export class SimWorkload {
   hasProgressed(sinceMs: number, isMemberAway = false): boolean {
     const mayFail = (client: SimCaller): boolean => isMemberAway && client.mayFailFrom >= sinceMs;
     const hasWritten = this.#wroteFrom >= sinceMs || this.#callers.every(mayFail);
+    if (this.#mayStarve) return hasWritten;
     return hasWritten && this.#callers.every((client) => client.succeededFrom >= sinceMs || mayFail(client));
   }
 

@@ -5,7 +5,6 @@ import type { RevisionHistoryLimits } from '../../../store/kv/history.ts';
 import type { ClientSessionLimits } from '../../../store/kv/session-table.ts';
 import type { RaftCoreLimits } from '../../../store/raft/core.ts';
 import type { ReplicaQueueLimits } from '../../../store/replica/options.ts';
-import type { MillisecondRange } from '../machine/disk.ts';
 
 export interface SimReplicaResourceLimits {
   readonly sessionLimits: ClientSessionLimits;
@@ -29,7 +28,6 @@ export interface ShrinkableSimOptions {
   readonly clients: number;
   readonly clientsPerSession: number;
   readonly valueUnits: number;
-  readonly latencyMs: MillisecondRange;
   readonly segmentBytes: number;
   readonly snapshotEntries: number;
   readonly logTail: number;
@@ -41,8 +39,6 @@ export interface ShrinkableSimOptions {
 
 const SHARE_OF_SEEDS = 0.3;
 const SHARE_OF_LIMITS = 0.5;
-/** At a lower rate, no follower could get two snapshots of 12 KB within the time that a healed cluster has to become equal. */
-const MIN_SNAPSHOT_BYTES_PER_MS = 2;
 
 /**
  * Replaces some limits of simulated nodes by small values in a share of the seeds. There, each kind of limit is small with
@@ -62,18 +58,14 @@ export function randomizeSimSmallLimits<T extends ShrinkableSimOptions>(options:
 const pick = (random: RandomSource, choices: readonly number[]): number => choices[random.integer(0, choices.length)] ?? 0;
 
 /** A snapshot every few entries, often without a log tail before it, and sent in small pieces. */
-function smallSnapshots(
-  { latencyMs, limits, valueUnits }: ShrinkableSimOptions,
-  random: RandomSource,
-): Partial<ShrinkableSimOptions> {
+function smallSnapshots({ limits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   // A snapshot after each entry leaves the simulated node's log empty most of the time.
   const isEmpty = random.next() < 0.6;
   const snapshotEntries = isEmpty ? 1 : random.integer(1, 6);
   const logTail = isEmpty ? 0 : pick(random, [0, 1, 3]);
   const heldEntries = isEmpty ? 0 : pick(random, [0, 5]);
-  const snapshotPieceBytes = Math.max(pick(random, [50, 300]), valueUnits >> 2);
-  const isTooSlow = snapshotPieceBytes / (2 * latencyMs[1]) < MIN_SNAPSHOT_BYTES_PER_MS;
-  const inflightPieces = pick(random, isTooSlow ? [4] : [1, 4]);
+  const snapshotPieceBytes = pick(random, [50, 300]);
+  const inflightPieces = pick(random, [1, 4]);
   return { snapshotEntries, logTail, limits: { ...limits, heldEntries, snapshotPieceBytes, inflightPieces } };
 }
 
@@ -89,18 +81,13 @@ function smallSessions(
   return { memberLimits: { ...memberLimits, sessionLimits } };
 }
 
-function smallBacklog(
-  { clients, limits, memberLimits }: ShrinkableSimOptions,
-  random: RandomSource,
-): Partial<ShrinkableSimOptions> {
+function smallBacklog({ limits, memberLimits }: ShrinkableSimOptions, random: RandomSource): Partial<ShrinkableSimOptions> {
   const queueLimits = { proposalQueue: pick(random, [1, 3]), readQueue: pick(random, [1, 3]) };
   return {
     memberLimits: { ...memberLimits, queueLimits },
     limits: {
       ...limits,
-      // The limit of uncommitted entries grows with the number of simulated clients, since each of them must succeed within
-      // bounded time.
-      uncommittedEntries: Math.max(pick(random, [1, 2, 5]), clients >> 2),
+      uncommittedEntries: pick(random, [1, 2, 5]),
       uncommittedBytes: pick(random, [1, 300]),
       appendBytes: pick(random, [1, 300]),
       inflightBytes: pick(random, [1, 300]),

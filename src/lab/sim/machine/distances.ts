@@ -18,8 +18,6 @@ const ROUND_TRIPS_MS = [50, 150, 300] as const;
 const CAPACITIES = [null, 125, 1_000] as const;
 const REGIONS = [0, 1, 2] as const;
 const ENVELOPE_BYTES = 150;
-/** A round trip of this length doubles the time that a cluster may need to recover. */
-const DOUBLING_MS = 150;
 
 /** `isDistant` overrides the draw. Uses its own random stream, so that the other draws of the seed do not change. */
 export function drawDistances(seed: number, isDistant: boolean | undefined): Distances | null {
@@ -54,9 +52,6 @@ export function delayOf(distances: Distances | null, from: string, to: string): 
 export function sendTimeOf(distances: Distances | null, message: RaftMessage): number {
   return distances?.bytesPerMs == null ? 0 : sizeOf(message) / distances.bytesPerMs;
 }
-
-/** The factor by which all bounds on progress grow. */
-export const slowdownOf = (distances: Distances | null): number => 1 + (distances?.roundTripMs ?? 0) / DOUBLING_MS;
 
 export function describeDistances(distances: Distances | null): string {
   if (distances === null) return 'none';
