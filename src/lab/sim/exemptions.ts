@@ -15,7 +15,8 @@
  * - A client gets time to learn the members before the only voter that it knows is paused (run.ts). It has no other address.
  * - After the healing, calls have deadlines of 1.5 s (clients/sim-caller.ts). The shortest drawn ones are below a round trip.
  * - A session may expire in a seed with small sessions (invariant-monitor.ts). Its table cannot hold all clients or replies.
- * - History may be shorter after a disk error or beside an older release (machine/node.ts). Its file is lost or cannot be sent.
+ * - History may be shorter after a disk error or beside an older release (invariant-monitor.ts). Its file is lost, or the
+ *   other node cannot read it.
  */
 import { LIMITS } from '../../base/limits.ts';
 import type { SimFaultKind } from './faults/faults.ts';

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KvCommandReply, SessionRequestId, StoredKeyValue } from '../../store/kv/commands.ts';
+import type { KvCommand, KvCommandReply, SessionRequestId, StoredKeyValue } from '../../store/kv/commands.ts';
 import { createEmptyParts, KvMachine } from '../../store/kv/machine.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
 import { InvariantChecker } from '../../store/raft/invariants/invariant-checker.ts';
@@ -50,6 +50,8 @@ export class SimInvariantMonitor {
   readonly #lookedBack = new Map<NodeId, LogIndex>();
   /** Whether the simulated store may drop sessions and replies that clients still use, because the session limits are small. */
   readonly #mayForget: boolean;
+  /** The first committed entry of the newest term. */
+  #termStart: LogEntryId | null = null;
   /** The highest store revision that a finished operation of a simulated client has seen. Later reads must not be older. */
   #newest = 0;
   /** A node may lack the history up to this revision, whatever its limits are. */
@@ -152,6 +154,7 @@ export class SimInvariantMonitor {
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
       const commands = this.model.apply(entry);
       for (const each of commands) this.features.committed(each, status, commands.length > 1);
+      this.#checkAppendedOnce(entry, commands);
       const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
@@ -252,6 +255,17 @@ export class SimInvariantMonitor {
     const expected = this.model.allAt(revision).filter(({ key }) => isInRange(key));
     const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
     assert(same, 'a range returns what was there', () => ({ revision, kvs, expected }));
+  }
+
+  /** A later leader may append a retry, since it does not decode the entries that it has inherited. */
+  #checkAppendedOnce({ index, term }: LogEntryId, commands: readonly KvCommand[]): void {
+    if (term !== this.#termStart?.term) this.#termStart = { index, term };
+    for (const [position, command] of commands.entries()) {
+      const request = command.type === 'open-session' ? null : command.request;
+      if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired') continue;
+      const first = this.model.indexOf(request) ?? index;
+      assert(first === index || first < this.#termStart.index, 'a leader appends a write once', () => ({ request, first, index }));
+    }
   }
 
   checkHappened(value: string, at: number): void {

@@ -147,6 +147,11 @@ export class PeerLink {
     if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true) this.#lastReport = frame;
   }
 
+  /** Called while a large message of the peer is arriving. The peer's pongs on this connection may be queued after it. */
+  keepAlive(): void {
+    this.#socket?.keepAlive();
+  }
+
   /** Ends the open connection. The link then dials again. */
   hangUp(): void {
     this.#socket?.terminate();

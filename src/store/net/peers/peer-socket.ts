@@ -136,6 +136,10 @@ export class PeerSocket {
     this.#socket.close(code, reason);
   }
 
+  keepAlive(): void {
+    this.#liveness.heard();
+  }
+
   terminate(): void {
     this.#socket.terminate();
   }

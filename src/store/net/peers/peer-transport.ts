@@ -193,7 +193,10 @@ export class PeerTransport implements RaftTransport {
         if (admitted) disks?.peers.received(admitted, message);
         this.#votes.receive(message);
       },
-      onPart: () => this.#options.onPeerSending?.(id),
+      onPart: () => {
+        peer.link.keepAlive();
+        this.#options.onPeerSending?.(id);
+      },
       onReport: (report) => {
         if (admitted) disks?.peers.reported(id, admitted, report);
       },
