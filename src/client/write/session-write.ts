@@ -60,7 +60,7 @@ type Resolution = { readonly result: unknown } | { readonly error: unknown };
  * One write, from its call until its outcome is known. `run` sends it, and is called again for each `retry()`.
  *
  * A write with an unknown outcome keeps its sequence number, so the store keeps its reply and a retry is not applied twice. It is
- * cancelled when a later write conflicts with it, or when the session has no room for another write. For that, the client sends a
+ * cancelled when a later write conflicts with it, or when the session runs short of numbers. For that, the client sends a
  * command without effect under the same number, and the store applies whichever of the two arrives first. If that was the write,
  * the client fetches its result for a later retry. Otherwise, a retry sends the write under a new number, unless a later write has
  * superseded it.
@@ -229,8 +229,10 @@ export class SessionWrite {
 
   /** A write takes its sequence number only after its blockers, or it could hold the last number while they need one. */
   async #awaitBlockers(time: WriteTime): Promise<void> {
-    const { caller, order, session } = this.#context;
+    const { caller, inDoubt, order, session } = this.#context;
     while (order.predecessorsOf(this.#place, null, this.#mayPipeline && session.room > RESERVED_NUMBERS) === null) {
+      // One forgotten write would otherwise make the next ones take a round trip each, until they have used up the reserve.
+      if (session.room <= RESERVED_NUMBERS) for (const write of inDoubt) write.startCancel();
       if (!caller.isClosed) await this.#wait(this.#nextChange(), time);
       if (time.deadline.remainingMs > 0 && !caller.isClosed) continue;
       throw this.#neverSent(time.deadline, 'It waited for earlier writes to the same key.');
