@@ -93,6 +93,21 @@ describe('a client with the url of one node', () => {
     expect(store.applied).toEqual(['a']);
   });
 
+  itInFakeTime('stays with a silent leader while its large call is arriving there', async () => {
+    const { nodes, store, dial } = talkative(3);
+    const leader = at(nodes, 0);
+    const client = clientOf(leader, async (request) => Object.assign(await dial(request), { stalledMs: 100 }));
+    await client.openSession({});
+    leader.silent = true;
+    leader.script = () => ({
+      type: 'wait',
+      until: new Promise((resolve) => setTimeout(resolve, 8_000)),
+      next: { type: 'serve' },
+    });
+    await client.put('a', '1', { deadlineMs: 10_000 });
+    expect(store.calls.filter(({ method }) => method === 'kv.put')).toHaveLength(1);
+  });
+
   itInFakeTime('passes calls through a follower when the leader is out of reach', async () => {
     const { nodes, store, dial } = talkative(3);
     at(nodes, 0).unreachable = true;

@@ -9,6 +9,7 @@ import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
 import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
 import { MEMBERSHIP_BUGS } from './bugs/membership.ts';
+import { PRESSURE_BUGS } from './bugs/pressure.ts';
 import { REPAIR_BUGS } from './bugs/repair.ts';
 import { REPLICATION_BUGS } from './bugs/replication.ts';
 import { SNAPSHOT_BUGS } from './bugs/snapshots.ts';
@@ -32,6 +33,7 @@ export const BUGS: readonly Bug[] = [
   ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,
+  ...PRESSURE_BUGS,
   ...CLIENT_BUGS,
   ...BATCH_BUGS,
   ...CLUSTER_BUGS,

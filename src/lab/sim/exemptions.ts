@@ -19,8 +19,19 @@
  *   other node cannot read it.
  */
 import { LIMITS } from '../../base/limits.ts';
+import type { ConfigDifferences } from './faults/differences.ts';
 import type { SimFaultKind } from './faults/faults.ts';
-import type { SimLeaderLeaseOptions, SimOptions } from './options.ts';
+import type { ShrinkableSimOptions } from './faults/small-limits.ts';
+import type { MillisecondRange } from './machine/disk.ts';
+import type { Distances } from './machine/distances.ts';
+
+/** The options of a seed on which its exemptions depend. */
+interface Conditions extends ShrinkableSimOptions {
+  readonly differences: ConfigDifferences;
+  readonly distances: Distances | null;
+  readonly drawsEdges: boolean;
+  readonly latencyMs: MillisecondRange;
+}
 
 /** A round trip of this length doubles the time that a cluster may need to recover. */
 const DOUBLING_MS = 150;
@@ -30,7 +41,7 @@ const LARGE_SNAPSHOT_BYTES = 4 * LIMITS.valueBytes;
 export const PROGRESS_MS = 15_000;
 
 /** The factor by which all bounds on progress grow. Elections and commits take round trips, and no byte is faster than its link. */
-export function slowdownOf({ distances, drawsEdges }: Pick<SimOptions, 'distances' | 'drawsEdges'>): number {
+export function slowdownOf({ distances, drawsEdges }: Conditions): number {
   if (distances === null) return 1;
   const transferMs = drawsEdges && distances.bytesPerMs !== null ? LARGE_SNAPSHOT_BYTES / distances.bytesPerMs : 0;
   return 1 + distances.roundTripMs / DOUBLING_MS + Math.round(transferMs / PROGRESS_MS);
@@ -40,7 +51,7 @@ export function slowdownOf({ distances, drawsEdges }: Pick<SimOptions, 'distance
  * Distant nodes get the shipped limits on replication, and no short election timeouts. With a few entries or bytes for each round
  * trip, a follower would fall behind for good, and no election ends within less than a round trip.
  */
-export function fitToDistances(options: SimOptions): SimOptions {
+export function fitToDistances<T extends Conditions>(options: T): T {
   const { differences, distances, drawsEdges, limits } = options;
   if (distances === null) return options;
   const { busyWrites, committedPerReady, heldBytes, heldEntries, looseEntries } = { ...LIMITS, ...limits };
@@ -58,7 +69,7 @@ const MIN_PIECE_FOR_CROWD = 300;
 const MIN_SNAPSHOT_BYTES_PER_MS = 2;
 
 /** Tiny pieces, one for each round trip, cannot carry a snapshot in time. The sessions of a crowd make snapshots larger. */
-export function fitSnapshotPieces(options: SimOptions): SimOptions {
+export function fitSnapshotPieces<T extends Conditions>(options: T): T {
   const { clients, latencyMs, limits, valueUnits } = options;
   if (limits.snapshotPieceBytes === undefined) return options;
   const leastBytes = clients < CROWD ? valueUnits >> 2 : Math.max(MIN_PIECE_FOR_CROWD, valueUnits);
@@ -71,7 +82,7 @@ export function fitSnapshotPieces(options: SimOptions): SimOptions {
  * Whether some callers may starve, as long as the cluster completes writes. Tiny limits allow a few calls for each round trip. A
  * crowd asks for more than that, and a node without room to queue its calls cannot let them take turns.
  */
-export function mayStarveCallers({ clients, limits, memberLimits }: SimOptions): boolean {
+export function mayStarveCallers({ clients, limits, memberLimits }: Conditions): boolean {
   const { appendEntries, proposalQueue, readQueue, sessionReplies, uncommittedEntries } = {
     ...LIMITS,
     ...limits,
@@ -85,11 +96,11 @@ export function mayStarveCallers({ clients, limits, memberLimits }: SimOptions):
 const ENTRY_MS = 200;
 
 /** The further time that leases get to expire. If the log accepts few entries at a time, they can only expire one by one. */
-export function leaseQueueMs({ limits }: SimOptions, leases: number): number {
+export function leaseQueueMs({ limits }: Conditions, leases: number): number {
   return limits.uncommittedEntries === undefined ? 0 : leases * ENTRY_MS;
 }
 
 /** Whether a seed with read leases may have this fault. Any lease relies on a bound on the drift of clocks. */
-export function fitsLeases(kind: SimFaultKind, { clocksRunAlike }: SimLeaderLeaseOptions): boolean {
+export function fitsLeases(kind: SimFaultKind, { clocksRunAlike }: { readonly clocksRunAlike: boolean }): boolean {
   return kind !== 'clock-leap' && !(kind === 'clock-rate' && clocksRunAlike);
 }

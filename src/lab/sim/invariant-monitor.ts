@@ -264,7 +264,11 @@ export class SimInvariantMonitor {
       const request = command.type === 'open-session' ? null : command.request;
       if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired') continue;
       const first = this.model.indexOf(request) ?? index;
-      assert(first === index || first < this.#termStart.index, 'a leader appends a write once', () => ({ request, first, index }));
+      assert(first === index || first < this.#termStart.index, 'a leader appends a write once', () => ({
+        request,
+        first,
+        index,
+      }));
     }
   }
 

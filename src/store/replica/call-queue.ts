@@ -128,7 +128,7 @@ export class CallQueue {
       }
       const write = this.#inOldestForm(call);
       if (!this.#checkFeature(call, write.needs, now)) continue;
-      if (this.#entry.length === 0 && !this.#checkRoom(call, now)) continue;
+      if (!this.#checkRoom(call, now)) continue;
       if (!this.#checkOrder(call)) continue;
       this.#entry.push(write);
       this.#entryUnits += write.data.length;
@@ -186,12 +186,12 @@ export class CallQueue {
     return false;
   }
 
-  /** Whether the write may begin an entry. If not, it is refused, or queued again until the backlog has shrunk. */
+  /** Whether the write may be appended now. If not, it is refused, or queued again until the backlog has shrunk. */
   #checkRoom(call: QueuedProposal, now: Millis): boolean {
     const admission = this.#admission;
     if (admission === null) return true;
     const { appendBy, data, deadline, done } = call;
-    const isTooLate = admission.isTooLate(now, deadline, data.length, this.#heldUnits);
+    const isTooLate = admission.isTooLate(now, deadline, this.#entryUnits + data.length, this.#heldUnits);
     if (admission.hasRoom && !isTooLate) return true;
     if (isTooLate || now >= appendBy)
       done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: CONGESTED_RETRY_MS });

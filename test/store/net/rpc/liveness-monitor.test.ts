@@ -92,11 +92,13 @@ it('pings from within a long turn, in which no timer runs and no ping is answere
 
 it('reports the pieces of an incomplete frame, but not whole frames or pings', () => {
   const { liveness, onPart, socket, stream } = watched(true);
-  const parts = [() => {}, () => liveness.heard(), () => socket.emit('ping'), () => socket.emit('pong'), () => {}].map((parse) => {
-    parse();
-    stream.emit('data');
-    return onPart.mock.calls.length;
-  });
+  const parts = [() => {}, () => liveness.heard(), () => socket.emit('ping'), () => socket.emit('pong'), () => {}].map(
+    (parse) => {
+      parse();
+      stream.emit('data');
+      return onPart.mock.calls.length;
+    },
+  );
   expect(parts).toEqual([1, 1, 1, 1, 2]);
   liveness.stop();
 });

@@ -1,11 +1,15 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { realClock } from '../../../../src/base/clock.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { dialWebSocket } from '../../../../src/store/net/connect.ts';
 import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import { connectionFeatures } from '../../../../src/store/net/rpc/connection-features.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
+import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
 import { systemClock } from '../../../../src/store/node/real-clock.ts';
-import { FakeNode, type FakeNodeOptions } from '../../../support/fake-node.ts';
+import { FakeNode, type FakeNodeOptions, TOKENS } from '../../../support/fake-node.ts';
 import { frame, OPCODE, RawClient } from '../../../support/raw-client.ts';
 
 const nodes: FakeNode[] = [];
@@ -341,4 +345,20 @@ describe('pings', () => {
     expect(client.isOpen).toBe(true);
     expect(node.accepted[0]?.rttMs).toBeGreaterThan(0);
   });
+});
+
+it('tells a client that its call is still arriving', async () => {
+  const node = await serve({});
+  const { client, stream } = await dialWebSocket({ url: node.url, token: TOKENS.client }, (socket) => {
+    const rpc = new RpcSocket(socket, { role: 'server', clock: realClock, handlers: new Map(), log: () => {} });
+    return { client: rpc, stream: connectionFeatures(socket).stream };
+  });
+  expect(client.stalledMs).toBe(Number.POSITIVE_INFINITY);
+  stream?.write(frame({ opcode: OPCODE.text, payload: 'x'.repeat(10_000) }).subarray(0, 100));
+  const sendMore = (): number => {
+    stream?.write('x');
+    return client.stalledMs;
+  };
+  await expect.poll(sendMore, { timeout: 4_000 }).toBeLessThan(Number.POSITIVE_INFINITY);
+  client.terminate();
 });

@@ -1,0 +1,40 @@
+/** Bugs that show under pressure: on narrow links, and when writes are retried. */
+import type { Bug } from '../bug.ts';
+
+export const PRESSURE_BUGS: readonly Bug[] = [
+  {
+    name: 'arriving-bytes-ignored',
+    title: "A follower campaigns while its leader's large entry is arriving",
+    source: 'release 0.5.0',
+    edits: [
+      {
+        file: 'store/raft/roles/follower.ts',
+        find: 'if (peer === this.#state.leaderHint) this.#onLeaderHeard(peer);',
+        replace: '',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /^a leader whose bytes are arriving/, distant: true },
+  },
+  {
+    name: 'backlog-without-limit',
+    title: 'The leader appends more than its links can carry before the deadline',
+    source: 'release 0.5.0',
+    edits: [
+      { file: 'store/replica/write-admission.ts', find: 'this.#backlogUnits < IDLE_UNITS + this.#recentUnits', replace: 'true' },
+    ],
+    caught: { by: 'simulation', breaks: /^a leader refuses what it cannot commit/, distant: true },
+  },
+  {
+    name: 'retry-appended-again',
+    title: 'The leader forgets an entry when its call times out, and appends the retry too',
+    source: 'release 0.5.0',
+    edits: [
+      {
+        file: 'store/replica/pending-replies.ts',
+        find: 'if (waiting === undefined) return false;',
+        replace: 'if (waiting === undefined || waiting.calls.length === 0) return false;',
+      },
+    ],
+    caught: { by: 'simulation', breaks: /^a leader appends a write once/ },
+  },
+];

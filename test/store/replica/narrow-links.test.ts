@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest';
+import { sleep } from '../../../src/base/clock.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
+import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
+import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
+
+interface World {
+  readonly kv: ClusterClient;
+  readonly cluster: SimCluster;
+  readonly leader: SimNode;
+  readonly followers: readonly SimNode[];
+  readonly pause: (ms: number) => Promise<void>;
+  /** The kinds of the errors with which attempts have ended. */
+  readonly errors: readonly string[];
+}
+
+/** 1 Mbit/s. */
+const BYTES_PER_MS = 125;
+const REGIONS = [0, 1, 2];
+const valueFor = (transferMs: number): string => 'x'.repeat(transferMs * BYTES_PER_MS);
+const lastIndexOf = ({ replica }: SimNode): number => replica?.coreStatus().lastIndex ?? 0;
+
+/** Runs `test` in virtual time, on three nodes with round trips of 20 ms. The client's own links are fast. */
+async function onLinks(bytesPerMs: number | null, test: (world: World) => Promise<void>): Promise<void> {
+  const random = createSeededRandom(1);
+  const distances = { roundTripMs: 20, oneWayMs: REGIONS.map(() => REGIONS.map(() => 10)), regions: REGIONS, bytesPerMs };
+  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
+  const cluster = new SimCluster({ random, ...timing, nodes: 3, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const errors: string[] = [];
+  const noteError = (error: unknown): never => {
+    if (error instanceof RpcError) errors.push(error.kind);
+    throw error;
+  };
+  const kv = machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError));
+  const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
+  let hasEnded = false;
+  cluster.start();
+  const ended = kv.openSession({}).then(async () => {
+    await pause(200);
+    errors.length = 0;
+    const leader = cluster.leader() ?? expect.fail('there is no leader');
+    await test({ kv, cluster, leader, followers: cluster.voters.filter((node) => node !== leader), pause, errors });
+  });
+  void Promise.allSettled([ended]).then(() => {
+    hasEnded = true;
+  });
+  expect(await cluster.queue.advance(60_000, () => hasEnded), 'the test ends').toBe(true);
+  await ended;
+}
+
+describe('while a large entry crosses a narrow link', () => {
+  it('the leader stays, and a read waits for an answer that follows the entry', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, cluster, errors, pause }) => {
+      const { elections, queue } = cluster;
+      const sentAt = queue.now;
+      const put = kv.put('large', valueFor(4_000));
+      await pause(100);
+      await kv.get('other');
+      expect(queue.now - sentAt).toBeGreaterThan(4_000);
+      await put;
+      expect([cluster.elections, errors]).toEqual([elections, []]);
+    }));
+
+  it('a cut is noticed within the election timeout', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, cluster, followers, leader, pause }) => {
+      kv.put('large', valueFor(4_000)).catch(() => {});
+      await pause(1_500);
+      const leaders = (): readonly unknown[] => cluster.voters.map(({ replica }) => replica?.coreStatus().leader);
+      expect(leaders()).toEqual([leader.id, leader.id, leader.id]);
+      for (const { id } of followers) cluster.network.sever(leader.id, id);
+      await pause(2 * LIMITS.electionMs);
+      expect(leaders()).not.toContain(leader.id);
+    }));
+
+  it.each([
+    ['is on its way', 200],
+    ['was applied', 2_000],
+  ])('a retry appends nothing if the first attempt %s', (_, pauseMs) =>
+    onLinks(BYTES_PER_MS, async ({ kv, leader, pause }) => {
+      const error = await kv.put('large', valueFor(1_000), { deadlineMs: 100 }).catch((thrown) => thrown);
+      const index = lastIndexOf(leader);
+      await pause(pauseMs);
+      expect(await error.retry()).toMatchObject({ revision: 1, index });
+      expect(lastIndexOf(leader)).toBe(index);
+    }),
+  );
+});
+
+it('keeps narrow links busy under three times their load, and refuses most of the rest', () =>
+  onLinks(BYTES_PER_MS, async ({ kv, leader, pause }) => {
+    const puts: Promise<string>[] = [];
+    for (let count = 0; count < 150; count += 1) {
+      puts.push(
+        kv.put(`k${count}`, valueFor(150)).then(
+          () => 'ok',
+          ({ kind }: RpcError) => kind,
+        ),
+      );
+      await pause(50);
+    }
+    const outcomes = await Promise.all(puts);
+    const countOf = (kind: string): number => outcomes.filter((outcome) => outcome === kind).length;
+    await pause(2_000);
+    expect(countOf('ok')).toBeGreaterThan(150 / 3);
+    // A batch has the longest deadline of its writes, so the leader may admit a retry whose own time is nearly over.
+    expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
+    expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
+  }));
+
+it('refuses nothing of a burst on fast links, although the disks are slow', () =>
+  onLinks(null, async ({ kv, cluster, errors }) => {
+    for (const { disk } of cluster.voters) disk.slow([60, 60]);
+    await Promise.all(Array.from({ length: 100 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(8_000))));
+    expect(errors).toEqual([]);
+  }));
+
+it('pipelines the writes to one key although the outcome of another write stays unknown', () =>
+  onLinks(null, async ({ kv, cluster }) => {
+    await expect(kv.put('forgotten', '', { deadlineMs: 5 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+    const startedAt = cluster.queue.now;
+    await Promise.all(Array.from({ length: 250 }, (_, count) => kv.put('k', `${count}`)));
+    expect(cluster.queue.now - startedAt, 'fewer than ten round trips').toBeLessThan(200);
+  }));
