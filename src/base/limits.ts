@@ -84,6 +84,8 @@ export const LIMITS = {
   minWatches: 4_096,
   watchesPerConnection: 1_024,
   watchEvents: 256,
+  /** The most keys that a node reads to show that a watch has missed nothing before the history begins. */
+  quietRangeKeys: 100_000,
   /**
    * Maximum number of watch events that a client buffers until the program reads them. Beyond, the client closes the
    * watch, and resumes it when the buffer is empty.

@@ -3,9 +3,10 @@ import type { RandomSource } from '../../src/base/random.ts';
 import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 
-const KEYS = ['\0', 'a', 'a\0', 'a/1', 'a/2', 'a/3', 'b', 'b/x', '¿', '¿x', 'À', '\ud7ff', '\uffff', '😀', '\u{10ffff}'].map(
+const TEXT_KEYS = ['\0', 'a', 'a\0', 'a/1', 'a/2', 'a/3', 'b', 'b/x', '¿', '¿x', 'À', '\ud7ff', '\uffff', '😀', '\u{10ffff}'].map(
   (key) => Buffer.from(key),
 );
+const KEYS = [...TEXT_KEYS, ...['612fff', '80', 'c2', 'c361', 'c3ff', 'f09f98', 'ffff'].map((it) => Buffer.from(it, 'hex'))];
 const BOUNDS = [
   ...KEYS,
   ...['a/', 'a0'].map((it) => Buffer.from(it)),

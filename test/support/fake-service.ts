@@ -109,6 +109,10 @@ export class FakeService implements NodeKvService, NodeAdminService {
   usage = () => ({ keys: 0, rows: [], recentWrites: 0, since: null });
   nameSession = () => {};
 
+  peek(): KvMachine {
+    return this.machine;
+  }
+
   store(): KvMachine {
     return this.machine;
   }

@@ -4,6 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
 import { FEATURES_FILE } from '../../store/node/data/features-file.ts';
 import {
+  ANY_KEYS_FEATURE,
   BATCH_FEATURE,
   ETCD_RAFT_FEATURE,
   HISTORY_FEATURE,
@@ -75,6 +76,7 @@ export class FeatureMonitor {
       ...(['put', 'delete', 'cas'].includes(command.type) ? [] : [TRANSACTIONS_RAFT_FEATURE]),
       ...((command.request?.sequence ?? 0) < 2 ** 48 ? [] : [WIDE_RAFT_FEATURE]),
       ...(command.type === 'etcd-transaction' || 'alias' in command ? [ETCD_RAFT_FEATURE] : []),
+      ...('isUnbounded' in command || ('key' in command && !command.key.isWellFormed()) ? [ANY_KEYS_FEATURE] : []),
       ...(isInBatch ? [BATCH_FEATURE] : []),
     ];
     for (const feature of needs) {

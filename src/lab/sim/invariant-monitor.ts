@@ -183,6 +183,9 @@ export class SimInvariantMonitor {
     const { compactedBelow, newest } = history;
     const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo);
     assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({ id, compactedBelow, expected }));
+    const { knownAfter } = history.deletedRanges;
+    const knowsDeletions = knownAfter <= Math.max(this.#reference.history.deletedRanges.knownAfter, this.#mayLackUpTo);
+    assert(knowsDeletions, 'the history survives restarts and refills', () => ({ id, knownAfter }));
     if (newest === compactedBelow) return;
     const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
     const changes = history.changesOf(at);

@@ -5,6 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import type { RaftCoreLimits } from '../../store/raft/core.ts';
 import {
+  ANY_KEYS_FEATURE,
   BATCH_FEATURE,
   ETCD_RAFT_FEATURE,
   TRANSACTIONS_RAFT_FEATURE,
@@ -250,10 +251,11 @@ function vary(usual: SimOptions): SimOptions {
   const { differences, limits, nodes, seed, snapshotEntries, transactions } = usual;
   const random = createSeededRandom(seed).fork('edges');
   const drawsEdges = random.next() < 0.025;
+  const withEtcdApi = seed % 2 === 0 ? ETCD_RAFT_FEATURE : ANY_KEYS_FEATURE;
   const withoutEtcdApi = drawsEdges ? WIDE_RAFT_FEATURE : TRANSACTIONS_RAFT_FEATURE;
   const older = {
     node: asNodeId(`n${random.integer(1, nodes + 1)}`),
-    lacks: transactions?.etcdApi === true ? ETCD_RAFT_FEATURE : withoutEtcdApi,
+    lacks: transactions?.etcdApi === true ? withEtcdApi : withoutEtcdApi,
   };
   const hasOlder = (drawsEdges || transactions !== null) && random.next() < 0.1;
   const options = hasOlder ? { ...usual, differences: { ...differences, older } } : usual;

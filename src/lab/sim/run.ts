@@ -10,6 +10,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/linearizability-checker.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { SnapshotPolicy } from '../../store/replica/snapshotter.ts';
+import { BinaryKeyLoad } from './clients/binary-key-load.ts';
 import { BurstLoad } from './clients/bursts/burst-load.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
@@ -104,6 +105,7 @@ class Simulation {
   readonly #programs: ProgramLoad | null;
   readonly #bursts: BurstLoad | null;
   readonly #snapshots: SnapshotMonitor;
+  readonly #binaryKeys: BinaryKeyLoad | null;
   readonly #schedule: readonly ScheduledSimFault[];
   readonly #slowdown: number;
   #progressMs: number | null = null;
@@ -159,6 +161,7 @@ class Simulation {
     });
     const programs = { cluster, random: random.fork('programs'), slowdown: this.#slowdown, note };
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
+    this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
     this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), note) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
   }
@@ -196,6 +199,7 @@ class Simulation {
     this.#cluster.correctNodes();
     this.#workload.calm();
     this.#programs?.calm();
+    this.#binaryKeys?.stop();
     this.#bursts?.calm();
     await this.#correctFolders();
     await this.#injectUnhealedFault();

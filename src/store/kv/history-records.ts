@@ -5,12 +5,18 @@
  *    start    1, revision f64, u8 1 if revision 1 follows without changes: the history begins here, and earlier records are void
  *    change   2, bytes u32, the record of memory/packed-changes.ts
  *    alias    3, id f64, revision f64, alias i64: a lease that ended at this revision, and that old versions may refer to
+ *    deleted  66, bytes u32, 89 zero bytes, known after f64, then for each range of deleted-ranges.ts: revision f64, and its start
+ *             and end, each as bytes u32 and those bytes; an empty end is none. It adds to the ranges of earlier such records
  *
  * A change has 16 added to its kind if more changes of its revision follow. It has 32 added if its values are not in the record:
  * the written and the replaced value then follow, each as bytes u32 and those bytes.
+ *
+ * A `deleted` record stands between two starts, and has the shape of a change. Releases 0.4.0 and 0.5.0 take it for a void change,
+ * and so can still read the file.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
-import { isUtf8 } from '../../base/byte-text.ts';
+import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
+import { DeletedRanges } from './deleted-ranges.ts';
 import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import type { KvMachine } from './machine.ts';
@@ -22,6 +28,10 @@ const CHANGE = 2;
 const ALIAS = 3;
 const HAS_MORE = 16;
 const HAS_VALUES = 32;
+const DELETED = CHANGE + 64;
+/** The size of a packed change without a key and values. */
+const PADDING_BYTES = 89;
+const NUMBER_BYTES = 8;
 const START_BYTES = 10;
 const ALIAS_BYTES = 25;
 const SIZE_BYTES = 4;
@@ -35,6 +45,8 @@ export class HistoryEncoder {
   /** The next change to write: its revision, and its index in that revision. */
   #at = 0;
   #which = 0;
+  /** The deleted ranges up to this revision are written. */
+  #deletedTo = 0;
   #bytes = Buffer.alloc(0);
   #end = 0;
 
@@ -49,7 +61,9 @@ export class HistoryEncoder {
   next(): Buffer | null {
     this.#end = 0;
     if (this.#at <= Math.min(this.#history.compactedBelow, this.#last)) this.#writeStart();
-    while (this.#end < this.#chunkBytes && this.#at <= this.#last) this.#writeChange();
+    // The deleted ranges do not count, or a busy history could outrun the changes again and again.
+    const fullAt = this.#end + this.#chunkBytes;
+    while (this.#end < fullAt && this.#at <= this.#last) this.#writeChange();
     while (this.#end < this.#chunkBytes) {
       const lease = this.#endedLeases.pop();
       if (lease === undefined) break;
@@ -61,12 +75,40 @@ export class HistoryEncoder {
   #writeStart(): void {
     const start = Math.min(this.#history.compactedBelow, this.#last);
     const isFirstEmpty = start === 0 && this.#last > 0 && this.#history.countOf(1) === 0;
+    if (this.#history.deletedRanges.knownAfter < start) {
+      this.#writeStartRecord(start, false);
+      this.#writeDeletedRanges();
+    }
+    this.#writeStartRecord(start, isFirstEmpty);
+    this.#deletedTo = start;
+    this.#at = isFirstEmpty ? 2 : start + 1;
+    this.#which = 0;
+  }
+
+  #writeStartRecord(start: number, isFirstEmpty: boolean): void {
     const at = this.#reserve(START_BYTES);
     this.#bytes[at] = START;
     this.#bytes.writeDoubleLE(start, at + 1);
     this.#bytes[at + 9] = Number(isFirstEmpty);
-    this.#at = isFirstEmpty ? 2 : start + 1;
-    this.#which = 0;
+  }
+
+  #writeDeletedRanges(): void {
+    const { deletedRanges } = this.#history;
+    const at = this.#reserve(1 + SIZE_BYTES + PADDING_BYTES);
+    this.#bytes.fill(0, at, this.#end);
+    this.#bytes[at] = DELETED;
+    this.#writeNumber(deletedRanges.knownAfter);
+    for (const { start, end, revision } of deletedRanges.after(this.#deletedTo)) {
+      this.#writeNumber(revision);
+      this.#writeSized(textToBytes(start));
+      this.#writeSized(textToBytes(end ?? ''));
+    }
+    this.#bytes.writeUInt32LE(this.#end - at - 1 - SIZE_BYTES, at + 1);
+  }
+
+  #writeNumber(value: number): void {
+    const at = this.#reserve(NUMBER_BYTES);
+    this.#bytes.writeDoubleLE(value, at);
   }
 
   #writeChange(): void {
@@ -103,27 +145,60 @@ export class HistoryEncoder {
   }
 }
 
+/** Reads the fields of a chunk, or of a record, one after the other. */
+class FieldReader {
+  readonly #bytes: Buffer;
+  #at = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  get hasMore(): boolean {
+    return this.#at < this.#bytes.length;
+  }
+
+  byte(): number {
+    return this.#bytes.readUInt8(this.#take(1));
+  }
+
+  number(): number {
+    return this.#bytes.readDoubleLE(this.#take(NUMBER_BYTES));
+  }
+
+  int64(): string {
+    return String(this.#bytes.readBigInt64LE(this.#take(NUMBER_BYTES)));
+  }
+
+  sized(): Buffer {
+    return this.#bytes.subarray(this.#take(this.#bytes.readUInt32LE(this.#take(SIZE_BYTES))), this.#at);
+  }
+
+  #take(count: number): number {
+    this.#at += count;
+    if (this.#at > this.#bytes.length) throw new RangeError('a record ends beyond its chunk');
+    return this.#at - count;
+  }
+}
+
 export class HistoryRestorer {
   #history: KvHistory | null = null;
   readonly #endedLeases: EndedLease[] = [];
+  readonly #deletedRanges = new DeletedRanges(0);
+  /** Whether the ranges reach up to the next start. */
+  #hasDeletedRanges = false;
 
   /** Throws a RangeError for a chunk that `HistoryEncoder` did not write. */
   add(chunk: Buffer): void {
-    let at = 0;
-    const take = (count: number): number => {
-      at += count;
-      if (at > chunk.length) throw new RangeError('a record ends beyond its chunk');
-      return at - count;
-    };
-    const takeSized = (): Buffer => chunk.subarray(take(chunk.readUInt32LE(take(SIZE_BYTES))), at);
-    while (at < chunk.length) {
-      const kind = chunk.readUInt8(at);
-      if (kind === START) this.#start(chunk, take(START_BYTES));
-      else if (kind === ALIAS) this.#endedLeases.push(endedLeaseAt(chunk, take(ALIAS_BYTES)));
+    for (const fields = new FieldReader(chunk); fields.hasMore; ) {
+      const kind = fields.byte();
+      if (kind === START) this.#start(fields);
+      else if (kind === ALIAS) this.#endedLeases.push({ id: fields.number(), revision: fields.number(), alias: fields.int64() });
+      else if (kind === DELETED) this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
       else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
-        take(1);
-        const record = takeSized();
-        const values: PackedChange['values'] = kind & HAS_VALUES ? [copyValue(takeSized()), copyValue(takeSized())] : undefined;
+        const record = fields.sized();
+        const values: PackedChange['values'] =
+          kind & HAS_VALUES ? [copyValue(fields.sized()), copyValue(fields.sized())] : undefined;
         this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
       } else throw new RangeError(`unexpected record of kind ${kind}`);
     }
@@ -136,14 +211,20 @@ export class HistoryRestorer {
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 
-  #start(chunk: Buffer, at: number): void {
-    this.#history = new KvHistory(asRevision(chunk.readDoubleLE(at + 1)));
-    if (chunk[at + 9] === 1) this.#history.addEmptyFirst();
+  #start(fields: FieldReader): void {
+    this.#history = new KvHistory(asRevision(fields.number()), this.#hasDeletedRanges ? this.#deletedRanges : undefined);
+    this.#hasDeletedRanges = false;
+    if (fields.byte() === 1) this.#history.addEmptyFirst();
   }
-}
 
-function endedLeaseAt(chunk: Buffer, at: number): EndedLease {
-  return { id: chunk.readDoubleLE(at + 1), revision: chunk.readDoubleLE(at + 9), alias: String(chunk.readBigInt64LE(at + 17)) };
+  #addDeletedRanges(fields: FieldReader): void {
+    this.#deletedRanges.compact(fields.number());
+    while (fields.hasMore) {
+      const revision = fields.number();
+      this.#deletedRanges.add({ start: bytesToText(fields.sized()), end: bytesToText(fields.sized()) || null }, revision);
+    }
+    this.#hasDeletedRanges = true;
+  }
 }
 
 function copyValue(bytes: Buffer): StoredValue {

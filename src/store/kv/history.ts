@@ -16,8 +16,9 @@ import { type PackedChange, PackedChanges } from './memory/packed-changes.ts';
 
 export type { KeyChange, KeyChangeOrigin } from './change.ts';
 
+import { DeletedRanges } from './deleted-ranges.ts';
 import { KeyLog } from './key-log.ts';
-import { rankIn, sortKeys } from './key-order.ts';
+import { rankIn, singleKeyRange, sortKeys } from './key-order.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
 
@@ -44,7 +45,7 @@ const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, 
 
 export type ReadonlyRevisionHistory = Omit<
   KvHistory,
-  'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared'
+  'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared' | 'skip'
 >;
 
 /** One compaction or write frees this many revisions, so that neither takes long. Later writes free the rest. */
@@ -84,6 +85,8 @@ type LooseRevision = KeyChange | readonly KeyChange[];
 const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array.isArray(loose);
 
 export class KvHistory {
+  /** Covers the deletions up to `compactedBelow`. */
+  readonly deletedRanges: DeletedRanges;
   #limits = HISTORY_LIMITS;
   /** The older changes, as bytes. `#loose` has the newer ones as objects, with one element for each revision. */
   readonly #packed = new PackedChanges();
@@ -115,7 +118,8 @@ export class KvHistory {
   readonly #deletions = new Map<string, Revision>();
 
   /** Creates an empty history of key changes. `from` is the store's revision at which it begins. */
-  constructor(from: Revision) {
+  constructor(from: Revision, deletedRanges: DeletedRanges = new DeletedRanges(from)) {
+    this.deletedRanges = deletedRanges;
     this.#base = from;
     this.#floor = from;
     this.#compacted = from;
@@ -242,6 +246,25 @@ export class KvHistory {
     if (this.#looseChanges > 2 * loose && this.#looseAt(this.#floor) === undefined) this.#packAllBut(loose);
   }
 
+  /** Whether the changes of one revision may be collected for `add`. Only an unbounded delete can be too large for that. */
+  hasRoomFor(changes: number, units: number): boolean {
+    if (changes <= LIMITS.changesPerRevision) return true;
+    return (
+      changes <= Math.max(this.#limits.changes, HISTORY_LIMITS.changes) &&
+      units <= Math.max(this.#limits.units, HISTORY_LIMITS.units)
+    );
+  }
+
+  /** Adds the next revision without its changes, so the history begins after it. It has deleted keys only within `deleted`. */
+  skip(deleted: readonly KeyRangeBounds[]): void {
+    while (this.#floor < this.#newest) this.#raiseFloor();
+    while (this.#base < this.#newest) this.#pruneOldest();
+    this.#newest = asRevision(this.#newest + 1);
+    this.#base = this.#newest;
+    this.#floor = this.#newest;
+    for (const range of deleted) this.deletedRanges.add(range, this.#newest);
+  }
+
   /** Adds a change of the next revision from a history file, whatever the limits are. It must precede all calls of `add`. */
   restore(change: PackedChange, hasMore: boolean): void {
     const packed = this.#packed;
@@ -279,6 +302,7 @@ export class KvHistory {
 
   /** Compacts the history up to and including revision `at`: these changes can no longer be read. */
   compact(at: Revision): void {
+    this.deletedRanges.compact(at);
     if (at <= this.#compacted) return;
     assert(at <= this.#newest, 'compaction does not pass the newest revision', () => [at, this.#newest]);
     this.#compacted = at;
@@ -465,6 +489,10 @@ export class KvHistory {
     for (let which = 0; which < count && this.#units > 0; which += 1) {
       this.#units -=
         position === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(position + which);
+    }
+    for (let which = 0; which < count; which += 1) {
+      const isDelete = position === null ? this.changeOf(at, which).type === 'delete' : this.#packed.isDelete(position + which);
+      if (isDelete) this.deletedRanges.add(singleKeyRange(this.#keyOf(at, which)), at);
     }
     this.#changes -= count;
     this.#floor = at;

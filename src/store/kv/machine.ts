@@ -16,6 +16,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { splitBatch } from './batch-text.ts';
 import { hasBinaryKeys } from './binary-key-text.ts';
+import { countKeyChangeUtf16Units } from './change.ts';
 import { decodeKvCommand } from './command-text.ts';
 import {
   type EtcdTransactionCommand,
@@ -30,6 +31,7 @@ import {
   type StoredRange,
   type TransactionCommand,
 } from './commands.ts';
+import { findDroppedPuts } from './dropped-puts.ts';
 import {
   type KeyChange,
   type KeyChangeOrigin,
@@ -106,8 +108,12 @@ interface UnfinishedRevision {
   /** A key that has no write here is deleted. */
   readonly writes: ReadonlyMap<string, TransactionWrite>;
   readonly origin: KeyChangeOrigin;
-  /** The changes so far, one for each key. */
+  /** The ranges that a transaction deletes. */
+  readonly deletes: readonly KeyRangeBounds[];
+  /** The changes so far. It is emptied if the history has no room for them, so that the deleted values do not fill the heap. */
   readonly changes: KeyChange[];
+  doneKeys: number;
+  doneUnits: number;
 }
 
 const NO_WRITES: UnfinishedRevision['writes'] = new Map();
@@ -218,21 +224,32 @@ export class KvMachine {
     return this.#unfinished !== null;
   }
 
+  /** Whether the unfinished revision has too many keys left to finish it in one turn. Reads should then wait. */
+  get isBusy(): boolean {
+    return this.#unfinished !== null && this.#unfinished.keys.length - this.#unfinished.doneKeys > LIMITS.changesPerRevision;
+  }
+
   /** Changes up to `maxKeys` more keys of the unfinished revision, if there is one. The last key adds it to the history. */
   continueRevision(maxKeys: number): void {
-    if (this.#unfinished === null) return;
-    const { keys, writes, origin, changes } = this.#unfinished;
+    const unfinished = this.#unfinished;
+    if (unfinished === null) return;
+    const { keys, writes, deletes, origin, changes, doneKeys } = unfinished;
     this.#versions.inBulk(() => {
-      for (const key of keys.slice(changes.length, changes.length + maxKeys)) {
+      for (const key of keys.slice(doneKeys, doneKeys + maxKeys)) {
         const write = writes.get(key) ?? null;
         const change = write === null ? this.#delete(key, origin) : this.#put(key, write.value, origin, write.lease);
         assert(change !== null, 'a revision deletes only keys that exist');
-        changes.push(change);
+        unfinished.doneKeys += 1;
+        unfinished.doneUnits += countKeyChangeUtf16Units(change);
+        if (this.#history.hasRoomFor(keys.length, unfinished.doneUnits)) changes.push(change);
+        else changes.length = 0;
       }
     });
-    if (changes.length < keys.length) return;
+    if (unfinished.doneKeys < keys.length) return;
     this.#unfinished = null;
-    this.#recordRevision(changes);
+    this.#revision = this.#nextRevision;
+    if (changes.length === keys.length) this.#history.add(changes);
+    else this.#history.skip(deletes);
   }
 
   finishRevision(): void {
@@ -321,6 +338,12 @@ export class KvMachine {
     this.finishRevision();
     const result = readKeyHistory(this.#history, this.#versions.get(query.key), query, limits);
     return { ...result, compactedBelow: this.compactedBelow };
+  }
+
+  /** See `findDroppedPuts`. An empty result proves that a watch from revision `from` may continue after `history.compactedBelow`. */
+  droppedPuts(range: KeyRangeBounds, from: number): readonly StoredKeyValue[] | null {
+    this.finishRevision();
+    return findDroppedPuts(this.#versions, this.#history, range, from);
   }
 
   /** Sets the limits of the history, and drops what exceeds them. Defaults are in base/limits.ts. */
@@ -468,9 +491,9 @@ export class KvMachine {
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
     const evaluated = this.#evaluate(command);
     if (typeof evaluated === 'string') return this.#refuse(evaluated);
-    const { changed, writes, results, succeeded, nested } = evaluated;
+    const { changed, writes, deletes, results, succeeded, nested } = evaluated;
     const branches = nested.length > 0 && { nested };
-    const { revision, changes } = this.#beginRevision(changed, writes, origin);
+    const { revision, changes } = this.#beginRevision(changed, writes, origin, deletes);
     return { reply: { type: 'transaction', succeeded, revision, results, ...branches }, changes };
   }
 
@@ -489,9 +512,10 @@ export class KvMachine {
     keys: readonly string[],
     writes: UnfinishedRevision['writes'],
     origin: KeyChangeOrigin,
+    deletes: UnfinishedRevision['deletes'] = [],
   ): { readonly revision: Revision; readonly changes: readonly KeyChange[] } {
     if (keys.length === 0) return { revision: this.#revision, changes: NO_CHANGES };
-    this.#unfinished = { keys, writes, origin, changes: [] };
+    this.#unfinished = { keys, writes, origin, deletes, changes: [], doneKeys: 0, doneUnits: 0 };
     return { revision: this.#nextRevision, changes: this.#unfinished.changes };
   }
 

@@ -84,7 +84,7 @@ class PinnedChunkSource implements SnapshotChunkSource {
     this.#userCompactedBelow = userCompactedBelow;
     this.#usesEtcd = parts.usesEtcd;
     this.counts = { keys: versions.newest.size, sessions: this.#sessionSnapshot.size, hash: hashWithRevision(sum, at) };
-    this.history = machine.history.compactedBelow < at ? new HistoryEncoder(machine, chunkBytes) : null;
+    this.history = machine.history.deletedRanges.knownAfter < at ? new HistoryEncoder(machine, chunkBytes) : null;
     this.usesBinaryKeys = parts.usesBinaryKeys;
     this.#writer.state(at);
     if (this.usesBinaryKeys) this.#writer.binaryKeys();

@@ -74,6 +74,7 @@ export interface EvaluatedTransaction {
   readonly changed: readonly string[];
   /** A changed key that has no write here is deleted. */
   readonly writes: ReadonlyMap<string, TransactionWrite>;
+  readonly deletes: readonly KeyRangeBounds[];
 }
 
 /** Computes the results and changes without changing the store. Returns the reason if the transaction is refused. */
@@ -95,7 +96,8 @@ export function evaluateTransaction(
     results.push(result);
   }
   const [succeeded = true, ...nested] = evaluation.outcomes;
-  return { succeeded, nested, results, changed: evaluation.changed, writes: evaluation.writes };
+  const deletes = operations.filter((operation) => operation.type === 'delete');
+  return { succeeded, nested, results, deletes, changed: evaluation.changed, writes: evaluation.writes };
 }
 
 /** True if two puts have the same key, or a delete includes the key of a put. Two deletes may overlap. */

@@ -176,7 +176,7 @@ export class NodeParts {
       this.#faults,
     );
     const watches = new WatchRegistry(service, clock, this.#limits.watches);
-    const shared = { pace: new ReadPacer(clock).run, watches, forwarder: this.#forwarder };
+    const shared = { pace: new ReadPacer(clock, () => this.#replica.machine.isBusy).run, watches, forwarder: this.#forwarder };
     this.#api = { self: this.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.#handlers = this.#createHandlers();
     this.#served = new ServedSockets(clock, () => Math.max(0, ...this.#peers.links().map(({ rttMs }) => rttMs ?? 0)));

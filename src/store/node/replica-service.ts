@@ -272,6 +272,10 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     return this.#publisher.subscribe(topics, send);
   }
 
+  peek(): Replica['machine'] {
+    return this.#options.replica.machine;
+  }
+
   changes(): ReadonlyRevisionHistory {
     return this.#options.replica.machine.history;
   }

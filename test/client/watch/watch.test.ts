@@ -33,6 +33,8 @@ class Node {
   dialRefusal: RpcError | null = null;
   readonly watches = new WatchRegistry(
     {
+      // As after a user's compaction, the node proves nothing, so the client depends on its own means.
+      peek: () => ({ droppedPuts: () => null }) as never,
       changes: () => this.machine.history,
       onChange: (listener) => {
         this.#listeners.add(listener);

@@ -4,6 +4,7 @@ import { asLogIndex, asRevision, asWallClockTime } from '../../../src/base/brand
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { HistoryRestorer } from '../../../src/store/kv/history-records.ts';
+import { singleKeyRange } from '../../../src/store/kv/key-order.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
@@ -41,7 +42,10 @@ function visible(machine: KvMachine): unknown {
   const changes = revisions.map((at) => history.changesOf(at).map((change) => ({ ...change, deletedAt: null })));
   const ranges = revisions.toReversed().map((at) => machine.rangeAt(ALL_KEYS, at));
   const versions = KEYS.map((key) => machine.keyHistory({ key, limit: 0, before: null }));
-  return JSON.parse(JSON.stringify({ compactedBelow, changes, ranges, versions }));
+  const dropped = Array.from({ length: history.compactedBelow }, (_, at) =>
+    KEYS.map((key) => machine.droppedPuts(singleKeyRange(key), at + 1)),
+  );
+  return JSON.parse(JSON.stringify({ compactedBelow, dropped, changes, ranges, versions }));
 }
 
 describe('a history that is restored', () => {

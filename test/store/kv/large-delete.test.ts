@@ -1,4 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
+import { asLogIndex, asWallClockTime } from '../../../src/base/brand.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { PackedChanges } from '../../../src/store/kv/memory/packed-changes.ts';
 import { AppliedStore } from '../../support/applied-store.ts';
@@ -50,4 +52,36 @@ describe.each([
     expect(history.compactedBelow).toBe(revision);
     for (let round = 1; round <= 300; round += 1) expect(history.keysOf(revision + round)).toEqual([`a${round}`]);
   });
+});
+
+it('does not collect the changes of an unbounded delete that the history has no room for', () => {
+  const store = new AppliedStore();
+  store.put(['quiet'], '');
+  for (const group of 'ab')
+    store.put(
+      Array.from({ length: 6_000 }, (_, at) => `${group}${at}`),
+      'v'.repeat(1_500),
+    );
+  const range = { start: 'a', end: 'c' };
+  const success = [{ type: 'delete', ...range }] as const;
+  const data = encodeKvCommand({
+    type: 'etcd-transaction',
+    isUnbounded: true,
+    compares: [],
+    success,
+    failure: [],
+    request: null,
+  });
+  const { machine } = store;
+  machine.history.hold(3);
+  expect(machine.beginEntry(asLogIndex(4), data, asWallClockTime(0), 512)).toMatchObject([
+    { revision: 4, results: [{ deleted: 12_000 }] },
+  ]);
+  expect(machine.isBusy).toBe(true);
+  machine.continueRevision(2_000);
+  expect(machine.isBusy).toBe(false);
+  for (let at = 0; at < 300; at += 1) store.put([`x${at}`, 'y'], '');
+  expect([machine.history.heldAfter, machine.history.keysOf(5), machine.size]).toEqual([4, ['x0', 'y'], 302]);
+  store.restart();
+  expect([range, { start: 'q', end: 'r' }].map((it) => store.machine.droppedPuts(it, 4))).toEqual([null, []]);
 });

@@ -1,6 +1,6 @@
 /**
  * Computes the changes of one command in the simulation's reference model of the store. Shares no code with store/kv/transaction.ts.
- * Keys are ASCII.
+ * The keys in its ranges are ASCII.
  */
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';

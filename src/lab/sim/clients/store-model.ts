@@ -5,6 +5,7 @@
 
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
+import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { splitBatch } from '../../../store/kv/batch-text.ts';
 import { decodeKvCommand } from '../../../store/kv/command-text.ts';
@@ -37,6 +38,7 @@ const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
 export class StoreModel {
   readonly #keys = new Map<string, Version[]>();
+  #sortedKeys: readonly string[] = [];
   readonly #newest = new Map<string, KeyValue>();
   readonly #changes: number[] = [0];
   readonly #leases = new Map<number, number>();
@@ -115,7 +117,9 @@ export class StoreModel {
   }
 
   allAt(seenAt: number): readonly KeyValue[] {
-    const kvs = [...this.#keys.keys()].sort().map((key) => this.at(key, seenAt));
+    if (this.#sortedKeys.length < this.#keys.size)
+      this.#sortedKeys = [...this.#keys.keys()].map(textToBytes).sort(Buffer.compare).map(bytesToText);
+    const kvs = this.#sortedKeys.map((key) => this.at(key, seenAt));
     return kvs.filter((kv) => kv !== null);
   }
 

@@ -20,7 +20,7 @@ type LeaseMethods = {
 };
 
 export function createLeaseRpcHandlers(
-  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'store'>,
+  service: Pick<NodeKvService, 'keepAlive' | 'lease' | 'leases' | 'peek' | 'store'>,
   calls: ReplicatedCalls,
   pace: PaceRead,
 ): LeaseMethods {
@@ -32,7 +32,7 @@ export function createLeaseRpcHandlers(
         { type: 'grant-lease', ttlMs: params.ttlMs, request: extractSessionRequestId(params) },
         (reply) => {
           const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
-          const alias = service.store().leaseIds.all.get(lease)?.alias;
+          const alias = service.peek().leaseIds.all.get(lease)?.alias;
           return { lease, ttlMs: asMillis(ttlMs), ...(alias !== undefined && { alias }) };
         },
       );

@@ -30,8 +30,11 @@ export class ReadPacer {
   #isScheduled = false;
   #cancelRetry: CancelTimer | undefined;
   readonly #clock: Clock;
+  readonly #isStoreBusy: () => boolean;
 
-  constructor(clock: Clock) {
+  /** All reads wait while `isStoreBusy`, since each would have to finish a large delete first. */
+  constructor(clock: Clock, isStoreBusy: () => boolean = () => false) {
+    this.#isStoreBusy = isStoreBusy;
     this.#clock = clock;
   }
 
@@ -53,7 +56,7 @@ export class ReadPacer {
   };
 
   get #hasBudget(): boolean {
-    return this.#units < TURN_UNITS && this.#spentMs < LIMITS.turnMs;
+    return this.#units < TURN_UNITS && this.#spentMs < LIMITS.turnMs && !this.#isStoreBusy();
   }
 
   #measure<Result>(answer: () => Result): Result {
@@ -83,7 +86,7 @@ export class ReadPacer {
     this.#cancelRetry?.();
     this.#units = 0;
     this.#spentMs = 0;
-    this.#serve();
+    if (this.#hasBudget) this.#serve();
     if (this.#spentMs > 0 || this.#units > 0) this.#schedule();
     else if (this.#queues.size > 0) this.#cancelRetry = this.#clock.after(RETRY_MS, () => this.#schedule());
   }

@@ -80,6 +80,8 @@ export interface NodeKvService {
   leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage>;
   /** This node's own state. Do not keep it: installing a snapshot replaces it. Throws NO_QUORUM while the disk is new and empty. */
   store(): ReadableStore;
+  /** Unlike `store`, it does not finish a large revision first. So `revision` may grow when a method is called. */
+  peek(): Pick<ReadableStore, 'droppedPuts' | 'getAt' | 'history' | 'leaseIds' | 'revision'>;
   /** Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from this node's own state. */
   usage(prefix: string, separators: string): PrefixUsageAnswer;
   /** Records the name of the token that opened a session, so that the usage report can name the writers. */

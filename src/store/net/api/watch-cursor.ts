@@ -40,8 +40,13 @@ export class WatchCursor {
 
   note(revision: number): void {
     if (revision < this.#next || this.#noted.push(revision) <= MAX_REVISIONS) return;
-    this.#next = this.next(revision);
-    this.#unknownTo = revision;
+    this.noteUnknown(revision, revision);
+  }
+
+  /** Any revision after `indexed` and up to `upTo` may have events. */
+  noteUnknown(indexed: number, upTo: number): void {
+    this.#next = this.next(indexed);
+    this.#unknownTo = upTo;
     this.#noted = [];
   }
 

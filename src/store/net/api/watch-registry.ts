@@ -1,6 +1,7 @@
 /**
  * Serves key watches. An index finds the watches that a new revision concerns; the others cost nothing. Watches with events
  * take turns, and read them from the history when their connection has room. So a client that does not read costs no buffer.
+ * A watch passes the revisions that the history has dropped if the store proves that they did not change its range.
  */
 
 import { asRevision, type Revision } from '../../../base/brand.ts';
@@ -20,6 +21,7 @@ import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'> & { readonly link?: ClientLink | null | undefined };
 type Watcher = Connection & Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
+type Service = Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'peek' | 'servingError'>;
 type Notice = RpcMethodParams<'kv.event'>;
 
 /** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
@@ -65,7 +67,7 @@ const MAX_HOLD_MS = 10_000;
 const MAX_CHANGES_FED_AT_ONCE = 1_024;
 
 export class WatchRegistry {
-  readonly #service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>;
+  readonly #service: Service;
   readonly #limit: ClientLimit;
   readonly #watches = new Map<Connection, Map<number, Watch>>();
   readonly #index = new RangeIndex<Watch>();
@@ -86,7 +88,7 @@ export class WatchRegistry {
   #leaderSeenAt = 0;
 
   constructor(
-    service: Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'servingError'>,
+    service: Service,
     clock: Clock,
     limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }, clock),
   ) {
@@ -112,8 +114,9 @@ export class WatchRegistry {
    */
   open(connection: Watcher, params: RpcMethodParams<'kv.watch'>): RpcMethodResult<'kv.watch'> {
     const history = this.#service.changes();
-    const next = params.fromRevision ?? history.newest + 1;
-    this.#checkStart(next, history);
+    const { key = null, start = '', end = null, prefix = null, prevKv = false, fromRevision = history.newest + 1 } = params;
+    const range = key === null ? resolveKeyRange({ start, end, prefix }) : singleKeyRange(key);
+    const next = this.#findStart(range, fromRevision, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (this.#limit.isReached) throw this.#limit.refuse();
     if (mine.size >= LIMITS.watchesPerConnection)
@@ -122,44 +125,55 @@ export class WatchRegistry {
       });
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
-    const { key = null, start = '', end = null, prefix = null, prevKv = false } = params;
-    const range = key === null ? resolveKeyRange({ start, end, prefix }) : singleKeyRange(key);
     const takesOneEvent = isOlderClient(connection, params);
     // A watching client of an older release that would lose events of the first revision is refused at once. If its watch ended
     // later, the client would open it again forever.
     if (takesOneEvent && history.select(next, range).length > 1) throw lostEventsError(next);
-    this.#add({ ...range, id, connection, receiver: connection, takesOneEvent }, next, prevKv);
+    this.#add({ ...range, id, connection, receiver: connection, takesOneEvent }, fromRevision, next, prevKv);
     return { watch: id, revision: history.newest };
   }
 
   /** Throws like `open`. Only the node's limit of watches applies. */
   follow(connection: Connection, follower: RangeFollower): FollowedRange {
-    this.#checkStart(follower.from, this.#service.changes());
+    const next = this.#findStart(follower.range, follower.from, this.#service.changes());
     if (this.#limit.isReached) throw this.#limit.refuse();
     this.#followers += 1;
     const id = this.#followers;
     const { cursor } = this.#add(
       { ...follower.range, id, connection, receiver: follower, takesOneEvent: false },
       follower.from,
+      next,
       true,
     );
     return { sentUpTo: () => cursor.next(this.#indexed) - 1, close: () => this.close(connection, id) };
   }
 
-  #checkStart(next: number, { compactedBelow }: ReadonlyRevisionHistory): void {
+  /** The first revision that a new watch has to read. */
+  #findStart(range: KeyRangeBounds, from: number, history: ReadonlyRevisionHistory): number {
     const servingError = this.#service.servingError();
     if (servingError !== null) throw servingError;
-    if (next <= compactedBelow) throw compactedError(next, compactedBelow);
+    if (from > history.compactedBelow) return from;
+    if (!this.#hasMissedNothing(range, from)) throw compactedError(from, history.compactedBelow);
+    return history.compactedBelow + 1;
   }
 
-  #add(fixed: Omit<Watch, 'cursor' | 'notifiedUpTo' | 'heldSince' | 'wantsProgress'>, next: number, prevKv: boolean): Watch {
+  #hasMissedNothing(range: KeyRangeBounds, from: number): boolean {
+    return this.#service.peek().droppedPuts(range, from)?.length === 0;
+  }
+
+  #add(
+    fixed: Omit<Watch, 'cursor' | 'notifiedUpTo' | 'heldSince' | 'wantsProgress'>,
+    from: number,
+    next: number,
+    prevKv: boolean,
+  ): Watch {
     if (this.count === 0) this.#listen(this.#service.changes());
     const cursor = new WatchCursor(fixed, prevKv, next, this.#indexed);
-    const watch = { ...fixed, cursor, notifiedUpTo: next - 1, heldSince: null, wantsProgress: false };
+    const watch = { ...fixed, cursor, notifiedUpTo: from - 1, heldSince: null, wantsProgress: false };
     this.#index.add(watch);
     this.#ready.add(watch);
     // A watch that begins in the past needs progress too, even if no revision follows.
-    this.#progress.revision = Math.min(this.#progress.revision, next - 1);
+    this.#progress.revision = Math.min(this.#progress.revision, from - 1);
     (this.#watches.get(watch.connection) ?? this.#enter(watch.connection)).set(watch.id, watch);
     this.#limit.used += 1;
     // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
@@ -311,8 +325,10 @@ export class WatchRegistry {
   #lookUp(history: ReadonlyRevisionHistory): void {
     if (this.#indexed < history.heldAfter) {
       // The changes in between are unknown, for example after a snapshot was installed.
-      for (const watch of this.#all())
-        if (watch.cursor.next(this.#indexed) <= history.heldAfter) this.#endCompacted(watch, history);
+      for (const watch of this.#all()) {
+        watch.cursor.noteUnknown(this.#indexed, history.heldAfter);
+        this.#ready.add(watch);
+      }
       this.#indexed = history.heldAfter;
     }
     const until = this.#clock.now() + LIMITS.turnMs;
@@ -332,8 +348,15 @@ export class WatchRegistry {
   #feed(watch: Watch, history: ReadonlyRevisionHistory, now: number): void {
     const next = watch.cursor.next(this.#indexed);
     watch.heldSince = next > history.compactedBelow ? null : (watch.heldSince ?? now);
-    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) this.#endCompacted(watch, history);
+    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) this.#skipOrEnd(watch, history);
     else if (watch.connection.bufferedBytes > LIMITS.fullConnectionBytes || !this.#send(watch, history)) this.#blocked.add(watch);
+  }
+
+  #skipOrEnd(watch: Watch, history: ReadonlyRevisionHistory): void {
+    if (this.#hasMissedNothing(watch, watch.cursor.next(this.#indexed))) {
+      watch.cursor.advance({ next: history.compactedBelow + 1, part: 0 });
+      this.#ready.add(watch);
+    } else this.#endCompacted(watch, history);
   }
 
   /** Returns false if the connection did not take the notification. */

@@ -62,7 +62,7 @@ export class EtcdApi {
     this.#cluster = new EtcdCluster(options);
     this.#locks = new LockService({
       watches: options.watches,
-      leases: () => this.#service.store().leaseIds,
+      leases: () => this.#service.peek().leaseIds,
       run: async (method, request, call) =>
         this.#note(method, await this.#respond(method, request as never, call), call) as never,
     });

@@ -18,7 +18,7 @@ import { clamp, commandOf } from './requests.ts';
 import { leaseIdOf, txnResponseOf } from './responses.ts';
 
 export type LeaderMethod = RpcMethodParams<'etcd.call'>['method'];
-type Service = Pick<NodeKvService, 'propose' | 'read' | 'store' | 'keepAlive' | 'lease' | 'leases'>;
+type Service = Pick<NodeKvService, 'propose' | 'read' | 'peek' | 'keepAlive' | 'lease' | 'leases'>;
 type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number) => Promise<Init<ResponseOf<M>>>;
 
 const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => Work<M> } = {
@@ -29,7 +29,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     // Outside of a transaction, etcd reports a missing lease before a missing key.
     return (service, deadlineMs) =>
       work(service, deadlineMs).catch((error) => {
-        const hasNoLease = error instanceof EtcdError && service.store().leaseIds.find(String(request.lease)) === null;
+        const hasNoLease = error instanceof EtcdError && service.peek().leaseIds.find(String(request.lease)) === null;
         throw hasNoLease ? etcdError('lease-not-found') : error;
       });
   },
@@ -45,7 +45,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     return async (service, deadlineMs) => {
       const command = { type: 'grant-lease', ttlMs, ...(ID !== 0 && { alias: String(ID) }), request: null } as const;
       const reply = await propose(service, command, deadlineMs);
-      const id = ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.store().leaseIds) : ID;
+      const id = ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.peek().leaseIds) : ID;
       return { header: headerOf(service), ID: id, TTL: ttlMs / 1_000 };
     };
   },
@@ -79,7 +79,7 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     },
   LeaseLeases: () => async (service, deadlineMs) => {
     await service.read(deadlineMs, 'leader');
-    const { leaseIds } = service.store();
+    const { leaseIds } = service.peek();
     return { header: headerOf(service), leases: [...leaseIds.all.keys()].map((id) => ({ ID: leaseIdOf(id, leaseIds) })) };
   },
 };
@@ -114,7 +114,7 @@ function transact(request: TxnRequest): Work<'Txn'> {
   const command = commandOf(request);
   return async (service, deadlineMs) => {
     const reply = await propose(service, command, deadlineMs);
-    const { leaseIds } = service.store();
+    const { leaseIds } = service.peek();
     if (reply.type === 'transaction') return txnResponseOf(request, reply, leaseIds);
     if (reply.type !== 'put') throw new RpcError('INTERNAL');
     return txnResponseOf(request, { succeeded: true, revision: reply.revision, results: [{ type: 'put' }] }, leaseIds);
@@ -148,7 +148,7 @@ async function withLease<Result>(
   deadlineMs: number,
   use: (lease: number) => Promise<Result | null>,
 ): Promise<Result | null> {
-  const find = (): number | null => service.store().leaseIds.find(String(id));
+  const find = (): number | null => service.peek().leaseIds.find(String(id));
   const known = find();
   if (known === null) await service.read(deadlineMs, 'leader');
   const result = known === null ? null : await use(known);
@@ -157,5 +157,5 @@ async function withLease<Result>(
 }
 
 function headerOf(service: Service): { readonly revision: number } {
-  return { revision: service.store().revision };
+  return { revision: service.peek().revision };
 }

@@ -66,7 +66,7 @@ export class LeaderRoute {
     const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) => this.#service.read(leftMs, 'here'));
     if (forwarded === undefined) return;
     const { revision } = parseRpcResult('kv.range', forwarded);
-    while (this.#service.store().revision < revision) {
+    while (this.#service.peek().revision < revision) {
       if (performance.now() > until) throw etcdError('timedOut');
       await pause(LIMITS.sendDelayMs);
     }

@@ -37,7 +37,9 @@ export class Reading {
   }
 
   async transaction(request: TxnRequest, transaction: EtcdTransaction): Promise<Init<TxnResponse>> {
-    const reply = this.#store().readTransaction({ type: 'etcd-transaction', ...withoutOperations(transaction), request: null });
+    const reply = await this.#pace(() =>
+      this.#store().readTransaction({ type: 'etcd-transaction', ...withoutOperations(transaction), request: null }),
+    );
     if (reply.type !== 'transaction') throw refusalError('reads-too-large');
     // Its response is encoded in one step.
     this.#limit = { rows: LIMITS.etcdTransactionRows, bytes: LIMITS.transactionReadBytes };

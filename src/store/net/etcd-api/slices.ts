@@ -1,7 +1,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 
 /** Runs a step now, or after other work of the node. */
-export type PaceStep = (step: () => void) => void | Promise<void>;
+export type PaceStep = <Result>(step: () => Result) => Result | Promise<Result>;
 
 /** Maps the rows of a range in paced slices: in one step, the largest range would take longer than an election timeout. */
 export async function mapSlices<Row, Part>(

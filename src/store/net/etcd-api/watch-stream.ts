@@ -7,6 +7,7 @@ import type { Event, Int64, WatchCreateRequest, WatchRequest, WatchResponse } fr
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
+import type { KeyRangeBounds } from '../../kv/range.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { FollowedRange, WatchRegistry } from '../api/watch-registry.ts';
 import type { ClientLink } from '../clients/client-link.ts';
@@ -32,18 +33,20 @@ interface Watch {
   isQuiet: boolean;
 }
 
+type SentChange = KeyChange | Pick<Extract<KeyChange, { type: 'put' }>, 'type' | 'kv' | 'previous'>;
+
 const NO_WATCH = -1;
 const FILTERS = { NOPUT: 'put', NODELETE: 'delete' } as const;
 
 export class WatchStream {
-  readonly #service: Pick<NodeKvService, 'store'>;
+  readonly #service: Pick<NodeKvService, 'peek'>;
   readonly #registry: Pick<WatchRegistry, 'follow'>;
   readonly #output: WatchOutput;
   readonly #watches = new Map<Int64, Watch>();
   #nextId = 0;
   #owesProgress = false;
 
-  constructor(service: Pick<NodeKvService, 'store'>, registry: Pick<WatchRegistry, 'follow'>, output: WatchOutput) {
+  constructor(service: Pick<NodeKvService, 'peek'>, registry: Pick<WatchRegistry, 'follow'>, output: WatchOutput) {
     this.#service = service;
     this.#registry = registry;
     this.#output = output;
@@ -67,7 +70,7 @@ export class WatchStream {
   /** Answers a request for progress once it is true of every watch: the client takes the revision as seen by all. */
   answerProgress(): void {
     if (!this.#owesProgress) return;
-    const { revision } = this.#service.store();
+    const { revision } = this.#service.peek();
     for (const watch of this.#watches.values()) if (!hasReached(watch, revision)) return;
     this.#owesProgress = false;
     this.#output.send(revision, { watch_id: NO_WATCH });
@@ -76,7 +79,7 @@ export class WatchStream {
   /** Tells the revision to the quiet watches with `progress_notify`. */
   notifyProgress(): void {
     if (this.#output.bufferedBytes > LIMITS.fullConnectionBytes) return;
-    const { revision } = this.#service.store();
+    const { revision } = this.#service.peek();
     for (const [id, watch] of this.#watches) {
       if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision)) this.#output.send(revision, { watch_id: id });
       watch.isQuiet = true;
@@ -84,7 +87,7 @@ export class WatchStream {
   }
 
   #create(request: WatchCreateRequest): void {
-    const { revision } = this.#service.store();
+    const { revision } = this.#service.peek();
     const reason = this.#problemOf(request) ?? this.#open(request, revision);
     if (reason !== null)
       this.#output.send(revision, { watch_id: NO_WATCH, created: true, canceled: true, cancel_reason: reason });
@@ -102,10 +105,13 @@ export class WatchStream {
     const { key, range_end, start_revision } = request;
     const id = request.watch_id === 0 ? this.#freeId() : request.watch_id;
     const start = start_revision === 0 ? 0 : clamp(start_revision);
+    const range = boundsOf(key.length === 0 ? Buffer.of(0) : key, range_end);
+    const from = start_revision === 0 ? revision + 1 : start;
+    const first = this.#findDroppedPut(range, from, request.prev_kv);
     try {
       const followed = this.#registry.follow(this.#output, {
-        range: boundsOf(key.length === 0 ? Buffer.of(0) : key, range_end),
-        from: start_revision === 0 ? revision + 1 : start,
+        range,
+        from: first === null ? from : from + 1,
         changed: (changes, upTo) => this.#send(id, request, changes, upTo),
         ended: (compactedBelow) =>
           compactedBelow === null
@@ -114,6 +120,7 @@ export class WatchStream {
       });
       this.#watches.set(id, { followed, start, notifiesProgress: request.progress_notify, isQuiet: true });
       this.#output.send(revision, { watch_id: id, created: true });
+      if (first !== null) this.#send(id, request, [first], from);
     } catch (error) {
       if (error instanceof RpcError && error.kind === 'OVERLOADED') return `raftkv-tui: ${error.message}`;
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
@@ -121,6 +128,19 @@ export class WatchStream {
       this.#output.send(revision, { watch_id: id, canceled: true, compact_revision: (error.data.compactedBelow ?? 0) + 1 });
     }
     return null;
+  }
+
+  /**
+   * etcd's Go client resumes a watch without events at the revision of its creation, which has often written the watched key. If that
+   * put is the only change that the history has dropped, the key itself supplies the event.
+   */
+  #findDroppedPut(range: KeyRangeBounds, from: number, needsPrevious: boolean): SentChange | null {
+    const store = this.#service.peek();
+    const puts = from > store.history.compactedBelow ? null : store.droppedPuts(range, from);
+    const put = puts?.length === 1 ? puts[0] : undefined;
+    if (put?.modRevision !== from || (needsPrevious && put.version > 1)) return null;
+    const kv = store.getAt(put.key, store.history.compactedBelow);
+    return kv && { type: 'put', kv, previous: null };
   }
 
   #freeId(): number {
@@ -131,12 +151,12 @@ export class WatchStream {
 
   #cancel(id: Int64, reason: Init<WatchResponse>): void {
     this.#watches.get(id)?.followed.close();
-    if (this.#watches.delete(id)) this.#output.send(this.#service.store().revision, { watch_id: id, canceled: true, ...reason });
+    if (this.#watches.delete(id)) this.#output.send(this.#service.peek().revision, { watch_id: id, canceled: true, ...reason });
   }
 
   /** The header has the revision up to which events were sent, not the newest: some clients resume from it. */
-  #send(id: Int64, { filters, prev_kv, fragment }: WatchCreateRequest, changes: readonly KeyChange[], upTo: number): void {
-    const { leaseIds } = this.#service.store();
+  #send(id: Int64, { filters, prev_kv, fragment }: WatchCreateRequest, changes: readonly SentChange[], upTo: number): void {
+    const { leaseIds } = this.#service.peek();
     const omitted = filters.map((filter) => meaningOf('filters', FILTERS, filter));
     const events = changes.filter(({ type }) => !omitted.includes(type)).map((change) => eventOf(change, prev_kv, leaseIds));
     const watch = this.#watches.get(id);
@@ -151,7 +171,7 @@ function hasReached({ followed, start }: Watch, revision: number): boolean {
   return start <= revision && followed.sentUpTo() >= revision;
 }
 
-function eventOf(change: KeyChange, hasPrevious: boolean, leases: ReadonlyLeaseTable): Init<Event> {
+function eventOf(change: SentChange, hasPrevious: boolean, leases: ReadonlyLeaseTable): Init<Event> {
   const prev_kv = hasPrevious && change.previous !== null ? keyValueOf(change.previous, leases) : undefined;
   if (change.type === 'put') return { kv: keyValueOf(change.kv, leases), prev_kv };
   return { type: 'DELETE', kv: { key: textToBytes(change.key), mod_revision: change.revision }, prev_kv };

@@ -52,3 +52,12 @@ describe('the read pacer', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 });
+
+it('delays reads while the store is busy', async () => {
+  let busyChecks = 3;
+  const { run } = new ReadPacer(realClock, () => {
+    busyChecks -= 1;
+    return busyChecks > 0;
+  });
+  expect(await run(connection(), () => busyChecks)).toBe(0);
+});

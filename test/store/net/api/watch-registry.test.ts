@@ -18,7 +18,7 @@ type Notice = RpcMethodParams<'kv.event'>;
 
 /** A store that applies at once, and its watches. */
 class World {
-  readonly machine = new KvMachine();
+  machine = new KvMachine();
   readonly made: KeyChange[] = [];
   readonly listeners = new Set<() => void>();
   leads: { readonly id: ReturnType<typeof asNodeId>; readonly url: string } | null = { id: asNodeId('n1'), url: '' };
@@ -36,6 +36,10 @@ class World {
   onChange(listener: () => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
+  }
+
+  peek(): KvMachine {
+    return this.machine;
   }
 
   leader() {
@@ -479,6 +483,23 @@ describe('a watch', () => {
     happen(world);
     world.turn();
     expect(connection.notices).toMatchObject([{ events: [], revision: 0, ended: { kind: 'COMPACTED' } }]);
+  });
+
+  it('continues after a snapshot that has skipped revisions, if they have not changed its range', () => {
+    vi.useFakeTimers();
+    const [behind, leader] = [new World(2), new World(2)];
+    const connection = new Connection();
+    const watches = new WatchRegistry(behind, realClock);
+    for (const prefix of ['quiet', 'brief']) watches.open(connection, { prefix });
+    leader.put('brief');
+    leader.apply({ type: 'delete', key: 'brief', request });
+    for (const key of ['busy', 'busy', 'quiet']) leader.put(key);
+    behind.machine = leader.machine;
+    behind.turn();
+    expect(connection.notices).toMatchObject([
+      { watch: 2, ended: { kind: 'COMPACTED' } },
+      { watch: 1, events: [{ revision: 5 }] },
+    ]);
   });
 
   it('ends when its node has heard no leader for long', () => {

@@ -222,3 +222,23 @@ describe('what is not served', () => {
     expect((await etcd.call('Alarm', {})).alarms).toEqual([]);
   });
 });
+
+it('resumes a watch from before the history if no event is lost, until a user compacts', async () => {
+  await using nodes = await new EtcdNodes().start(1, {}, { historyChanges: 100 });
+  const etcd = nodes.client();
+  for (const key of ['quiet', 'brief']) await etcd.call('Put', { key: bytes(key), value: bytes('1') });
+  await etcd.call('DeleteRange', { key: bytes('brief') });
+  for (const group of [1, 2]) await etcd.call('Txn', puts(group, 90));
+  await etcd.call('DeleteRange', { key: bytes('quiet') });
+  const resume = async (key: string, start_revision: number) => {
+    const watch = etcd.stream('Watch');
+    watch.send({ create_request: { key: bytes(key), start_revision } });
+    await watch.next();
+    return watch.next().finally(watch.cancel);
+  };
+  expect(await resume('quiet', 3)).toMatchObject({ events: [{ type: 'DELETE', kv: { mod_revision: 7 } }] });
+  expect(await resume('quiet', 2)).toMatchObject({ events: [{ kv: { mod_revision: 2, value: bytes('1') } }] });
+  expect(await resume('brief', 3)).toMatchObject({ canceled: true, compact_revision: 6 });
+  await etcd.call('Compact', { revision: 4 });
+  expect(await resume('quiet', 3)).toMatchObject({ canceled: true });
+});

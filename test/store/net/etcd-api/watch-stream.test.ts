@@ -6,10 +6,10 @@ const { requestDeserialize, requestSerialize } = grpcMethod('Watch');
 
 /** Opens a watch on a store at revision 5. Returns the progress that is reported at revisions 5, 6 and 7. */
 function progressFrom(start_revision: number): readonly string[] {
-  const store = { revision: 5 };
+  const store = { revision: 5, history: { compactedBelow: 0 } };
   const reported: string[] = [];
   const stream = new WatchStream(
-    { store: () => store as never },
+    { peek: () => store as never },
     { follow: (_, { from }) => ({ sentUpTo: () => Math.max(from - 1, store.revision), close: () => {} }) },
     {
       bufferedBytes: 0,
