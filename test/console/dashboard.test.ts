@@ -15,9 +15,9 @@ afterAll(() => void vi.unstubAllEnvs());
 /** What each picture must tell in words: which node leads, whether writes work, and what is broken. */
 const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
   idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /start traffic/],
-  traffic: [/n\d leads term 1/, /all 5 .*\/k\d=#\d+/, /\d\d commits\/s/, /traffic\/ \(6 keys\)/, /user:42/],
+  traffic: [/n\d leads term 1/, /all 5 .* k\d=#\d+/, /\d\d commits\/s/, /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/],
   election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /\S{3} 2\/3/],
-  partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/],
+  partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/, /color +blue +\S red/, /n\d \(?stale/],
   'no-quorum': [/WRITES STOPPED for \ds: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /\S{3} 2\/3/, /Next: heal/],
 };
 const CASES = Object.keys(FACTS).flatMap((name) =>

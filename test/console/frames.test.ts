@@ -23,7 +23,7 @@ it('draws only states that Raft can reach and that the faults allow', async () =
   cluster.hasTraffic = true;
   // The first node reports first, so the statuses of its followers are newer than its own.
   if (driver.status().leader !== 'n1') await cluster.type('transfer n1');
-  expect(await cluster.pass(2_000)).toMatch(/all logs are in step.*\n.*\n│ all 5 .*…\/k\d=#\d+/);
+  expect(await cluster.pass(2_000)).toMatch(/all logs are in step.*\n.*\n│ all 5 .* k\d=#\d+/);
   await cluster.type('partition n1,n2 / n3,n4,n5');
   expect(countSpareNodes(driver.status())).toBe(0);
   expect(await cluster.pass(4_000)).not.toContain('all 5');
@@ -34,6 +34,13 @@ it('draws only states that Raft can reach and that the faults allow', async () =
     await cluster.type(command);
     await cluster.pass(1_200);
   }
+  // A busy console sees no status between the kill and the election.
+  await env.run(driver.act({ type: 'kill', nodes: [driver.status().leader ?? expect.fail('no leader')], forMs: null }));
+  await env.pass(3_000);
+  cluster.look();
+  expect(session.state.events.items.at(-1)?.text).toMatch(/^as predicted: .* writes paused for 0\.\d s/);
+  await cluster.type('pause followers');
+  expect(await cluster.pass(3_000)).toMatch(/WRITES STOPPED.*writes are stopped/s);
   expect([...claims, ...findFalseEvents(session.state.events.items)]).toEqual([]);
   expect(mixedFrames).toBeGreaterThan(10);
 }, 60_000);

@@ -4,8 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { asLogIndex, asNodeId, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
 import { classifyStatusChange } from '../../src/console/frame/status-change.ts';
+import { groupNodes } from '../../src/console/state/node-groups.ts';
 import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
+import type { ObservedNode } from '../../src/ops/cluster/driver.ts';
 import { findLeaderNode } from '../../src/ops/explain/log-cells.ts';
 import { CLUSTER_INVARIANTS } from '../../src/store/raft/invariants/invariant-list.ts';
 import { NO_TRAFFIC } from '../support/fake-checks.ts';
@@ -76,7 +78,10 @@ class Run {
     const logs = Object.fromEntries(nodes.map(({ id }) => [id, logOf(id)]));
     const scene = { run: runs.indexOf(this.#frames), frames: this.#frames.length, logs, checks, ...more };
     const { kvs } = await env.peek(null)('kv.range', { limit: 1_000, consistency: 'stale' }, {});
-    scenes[name] = { ...scene, keys: kvs };
+    const cutOff = groupNodes(driver.status()).flatMap((group) => (group.hasQuorum ? [] : group.nodes));
+    const readAll = async ({ id }: ObservedNode) => [id, (await env.peek(id)('kv.range', { limit: 1_000 }, {})).kvs] as const;
+    const stale = await Promise.all(cutOff.filter(({ state }) => state === 'up').map(readAll));
+    scenes[name] = { ...scene, keys: kvs, staleKeys: Object.fromEntries(stale) };
   }
 }
 
@@ -96,9 +101,11 @@ async function recordOutages(): Promise<void> {
   );
   await run.save('election');
   await cluster.pass(3_000);
-  await run.play('heal', 5_000);
+  await run.play('heal', 4_000);
+  await run.play('put color red', 1_000);
   const others = cluster.driver.status().nodes.flatMap(({ id }) => (id === run.leader ? [] : id));
-  await run.play(`partition ${others.slice(0, 3)} / ${[run.leader, ...others.slice(3)].sort()}`, 12_000);
+  await run.play(`partition ${others.slice(0, 3)} / ${[run.leader, ...others.slice(3)].sort()}`, 10_000);
+  await run.play('put color blue', 2_000);
   await run.save('partitioned');
   await run.play('heal', 5_000);
   await run.play('kill n1,n2,n3', 6_500);

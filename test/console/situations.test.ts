@@ -51,14 +51,20 @@ describe('the console', () => {
     const cluster = await play('partition n2,n5 / n1,n3,n4');
     await expectSummary(
       cluster,
-      [/n\d leads term 2 .*linearizable +1 fault/, /faults .*partition/, /won term 2 with 3 of 5 votes/, /fails, writes stop/],
+      [
+        /n\d leads term 2 .*linearizable +1 fault/,
+        /faults .*partition/,
+        /won term 2/,
+        /KEYS .*n1 n3 n4 .*n2 n5/,
+        /fails, writes stop/,
+      ],
       /^n\d leads term 2\. n2 and n5 are cut off .* writes stop\.$/,
     );
     const text = await cluster.session.send({ type: 'resize', size: { columns: 200, rows: 60 } });
     expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual(['n1', 'n3', 'n4', 'n2', 'n5']);
     const commits = cluster.driver.status().nodes.map(({ status }) => status?.commitIndex ?? 0);
     expect(text).toContain(`; ${Math.max(...commits) - Math.min(...commits)} behind`);
-    expect(await cluster.press('7')).toMatch(/as predicted.*observed +n\d leads term 2 after \d+ ms, longest gap/s);
+    expect(await cluster.press('7')).toMatch(/as predicted.*observed +n\d leads term 2 after \d+ ms, writes paused for/s);
   });
 
   it('summarizes a cut link, gives it no round-trip time, and shows the refused pre-votes of a node in one row', async () => {

@@ -8,7 +8,7 @@ import { animationSvg, captionElement, type SvgFrame } from '../support/screen-s
 
 const PICTURE = resolve(import.meta.dirname, '../../docs/console.svg');
 const TITLE =
-  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and a partition cuts two nodes off.';
+  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and in a partition a key has a different value on each side.';
 const COLUMNS = 112;
 const ROWS = 36;
 const FRAME_MS = 400;
@@ -40,6 +40,7 @@ async function record(screen: PtyScreen): Promise<string> {
   await screen.press('l'.repeat(leader - 1), (text) => text.includes(`▸n${leader}`));
   const recording = new Recording(screen);
   await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_500);
+  await recording.scene('Write a key of your own: put color red.', ':put color red\r', /color +red +rev/, 2_000);
   await recording.scene('Press f: the faults, each with its predicted effect.', 'f', /SIGKILL|kill/i, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
   await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 4_000);
@@ -47,11 +48,17 @@ async function record(screen: PtyScreen): Promise<string> {
   await recording.scene(
     'Cut two nodes off: the majority keeps serving.',
     ':partition n1,n2,n3 / n4,n5\r',
-    /minority: cannot elect/,
-    4_500,
+    /majority: serves.*minority: cannot elect/,
+    2_500,
+  );
+  await recording.scene(
+    'put color blue: the majority has the new value, and the other side still has red.',
+    ':put color blue\r',
+    /color +blue +╳ red/,
+    4_000,
   );
   const still = recording.frames.length - 1;
-  await recording.scene('Press H: the partition heals, and the logs agree again.', 'H', /All nodes follow/, 3_000);
+  await recording.scene('Press H: the partition heals, and color is blue on all nodes.', 'H', /All nodes follow/, 3_000);
   return animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, recording.frames, recording.elapsedMs + FRAME_MS, still);
 }
 

@@ -1,17 +1,20 @@
 /**
  * Records the console during torture on real nodes, and holds every frame and event against the rules of Raft, the ledger of faults
- * and the processes: `npm run frames -- [OPTIONS OF TORTURE]`. It needs Linux and a build.
+ * and the processes: `npm run frames -- [OPTIONS OF TORTURE]`. It needs Linux and a build. With `BUSY=1`, other threads keep
+ * the processors and the disk busy meanwhile.
  */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { Worker } from 'node:worker_threads';
+import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { loadClusterRecording } from '../../src/ops/cluster/recording/recording-file.ts';
 import { consoleState, send } from '../support/console-state.ts';
 import { findFalseClaims, findFalseEvents } from '../support/frame-rules.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 
+const MAX_RUN_MS = 3_600_000;
 const SAMPLE_MS = 100;
 /** A console may take this long to notice that a process has stopped or resumed. */
 const NOTICE_MS = 3_000;
@@ -44,27 +47,39 @@ function checkProcesses({ nodes }: ClusterStatus, time: number, samples: readonl
   );
 }
 
+/** One thread for each processor computes, and one more rewrites and syncs a file of 8 MiB. */
+function keepMachineBusy(folder: string): readonly Worker[] {
+  const sync = `require('node:fs').writeFileSync(require('node:worker_threads').workerData, Buffer.alloc(8 << 20, 1), { flush: true })`;
+  const steps = [sync, ...Array.from({ length: availableParallelism() }, () => 'Math.random()')];
+  const loop = (step: string): string => `for (const end = Date.now() + ${MAX_RUN_MS}; Date.now() < end; ) ${step};`;
+  return steps.map((step) => new Worker(loop(step), { eval: true, workerData: join(folder, 'busy') }));
+}
+
 const folder = await mkdtemp(join(tmpdir(), 'raftkv-frames-'));
 const options = process.argv.length > 2 ? process.argv.slice(2) : ['--seconds', '30'];
 const screen = new PtyScreen(['torture', '--console', '--out', join(folder, 'run'), ...options], folder, 120, 40);
+const workers = process.env['BUSY'] === '1' ? keepMachineBusy(folder) : [];
+const stopWorkers = (): Promise<unknown> => Promise.all(workers.map((worker) => worker.terminate()));
 const samples: Sample[] = [];
 const sampler = setInterval(() => void sampleProcesses(folder).then((sample) => samples.push(sample)), SAMPLE_MS);
 try {
-  await screen.until((text) => text.includes('q quits and prints the report'), 3_600_000);
+  await screen.until((text) => text.includes('q quits and prints the report'), MAX_RUN_MS);
+  await stopWorkers();
   await screen.press('\x13', (text) => text.includes('Saved '));
   const file = (await readdir(folder)).find((name) => name.endsWith('.ndjson')) ?? '';
-  const frames: { readonly status: ClusterStatus; readonly time: number }[] = [];
-  const recording = await loadClusterRecording(join(folder, file), (status, time) => frames.push({ status, time }));
+  const frames: { readonly status: ClusterStatus; readonly time: number; readonly added: readonly ClusterEvent[] }[] = [];
+  const recording = await loadClusterRecording(join(folder, file), (status, time, added) => frames.push({ status, time, added }));
   const events = recording.events().map(({ event }) => event);
   const claims = [...findFalseEvents(events)];
   let state = consoleState({ columns: 120, rows: 40 }, frames[0]?.status);
-  for (const { status, time } of frames) {
+  for (const { status, time, added } of frames) {
     const message = {
       type: 'data',
       status,
       ownsNodes: false,
       checks: null,
-      events: [],
+      // The console writes its own notes again.
+      events: added.filter(({ seq }) => seq >= 0),
       dropped: 0,
       now: time,
       wall: time,
@@ -82,6 +97,7 @@ try {
   process.exitCode = claims.length === 0 ? 0 : 1;
 } finally {
   clearInterval(sampler);
+  await stopWorkers();
   await screen.close();
   await rm(folder, { recursive: true, force: true });
 }

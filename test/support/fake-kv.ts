@@ -25,6 +25,8 @@ const CONTEXT = { role: 'client', connection: { callerName: null } } as unknown 
 export class FakeStore extends FakeService {
   /** Scripted answers to `kv.history`, by key, the newest first. */
   readonly versions = new Map<string, readonly KeyVersion[]>();
+  /** The stores of nodes that are cut off. They answer the calls that name their node. */
+  readonly #staleStores = new Map<string, FakeStore>();
   override leaseAgeMs = 399.5;
   readonly #rows = new Map<string, KeyValue>();
   readonly #handlers = createPublicRpcHandlers({
@@ -41,7 +43,9 @@ export class FakeStore extends FakeService {
     return this.#rows;
   }
 
-  readonly call: Call = async (method, params) => {
+  readonly call: Call = async (method, params, options) => {
+    const stale = this.#staleStores.get(options.node ?? '');
+    if (stale !== undefined) return stale.call(method, params, options);
     const handler = SERVED_METHODS.test(method) ? this.#handlers.get(method) : undefined;
     if (handler === undefined) throw new RpcError('METHOD_NOT_FOUND');
     const result = copyAsJson(await handler(copyAsJson(params), CONTEXT)) as object;
@@ -72,7 +76,12 @@ export class FakeStore extends FakeService {
   }
 
   /** Starts from the keys of a recorded store, with their revisions and without a history. */
-  restore(kvs: readonly KeyValue[]): void {
+  restore(kvs: readonly KeyValue[], staleKeys: Readonly<Record<string, readonly KeyValue[]>> = {}): void {
+    for (const [node, own] of Object.entries(staleKeys)) {
+      const store = new FakeStore();
+      store.restore(own);
+      this.#staleStores.set(node, store);
+    }
     const parts = createEmptyParts();
     this.#rows.clear();
     for (const kv of kvs) {
@@ -131,8 +140,8 @@ export class FakeKv extends KvClient {
     this.#store.put({ key, value });
   }
 
-  restore(kvs: readonly KeyValue[]): void {
-    this.#store.restore(kvs);
+  restore(...recorded: Parameters<FakeStore['restore']>): void {
+    this.#store.restore(...recorded);
   }
 
   async *#watch(): AsyncGenerator<PutOrDeleteEvent> {

@@ -1,10 +1,13 @@
 /** Holds what the console draws against the rules of Raft and the ledger of faults. Each function returns what is false. */
 
 import { majority } from '../../src/base/majority.ts';
-import { type Row, rowWidth } from '../../src/console/drawing/rows.ts';
+import { plainText, type Row, rowWidth } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
+import { renderHeader } from '../../src/console/frame/header.ts';
+import { groupNodes } from '../../src/console/state/node-groups.ts';
 import { whyWritesStop } from '../../src/console/state/outage.ts';
 import type { State } from '../../src/console/state/state.ts';
+import { drawTimePanel, SHORT_TIMELINE_ROWS } from '../../src/console/widgets/history-panels.ts';
 import { drawLogs } from '../../src/console/widgets/log-panel.ts';
 import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
 import { computeConnectivity, maxVotersReachableByLeader } from '../../src/ops/explain/connectivity.ts';
@@ -17,6 +20,8 @@ export const findFalseClaims = (state: State): readonly string[] => [
   ...checkLogs(state),
   ...checkLinks(state),
   ...checkWrites(state),
+  ...checkOutage(state),
+  ...checkWalls(state),
 ];
 
 function checkRoles({ status }: State): readonly string[] {
@@ -71,6 +76,42 @@ function checkWrites({ status }: State): readonly string[] {
   const hasQuorum = maxVotersReachableByLeader(links) >= majority(links.voters.length);
   const worksForAll = status.leader !== null && whyWritesStop(status) === null;
   return isCertain && worksForAll && !hasQuorum ? ['writes seem to work, although no node reaches a majority'] : [];
+}
+
+/** The header, the timeline and the events, which include the checks of predictions, must tell the same story. */
+function checkOutage(state: State): readonly string[] {
+  const { events, metrics, status, wall } = state;
+  const isStopped = plainText(renderHeader(state, 200, UTF8_GLYPHS)).includes('WRITES STOPPED');
+  const writes = plainText(drawTimePanel(state, { width: 120, height: SHORT_TIMELINE_ROWS }, UTF8_GLYPHS)[0] ?? []);
+  const columnsSince = (time: number): string => writes.slice(Math.floor(time / 500) - 2 * Math.floor(wall / 1_000) - 2);
+  const notes = events.items.filter(({ kind }) => kind === 'note');
+  const news = notes.filter(({ time }) => time === wall).map(({ text }) => text.replace(/; expected: .*/, ''));
+  const lastReport = notes.findLast(({ text }) => text.startsWith('writes '))?.text ?? '';
+  const pause = /writes paused for (\S+ s)/.exec(news.join())?.[1];
+  const leaderAt = (time: number) => metrics.phases.findLast(({ at }) => at < time)?.leader;
+  const kill = status.faults.findLast(({ kind, nodes, since }) => kind === 'kill' && nodes.some((id) => id === leaderAt(since)));
+  const isReplaced = kill !== undefined && wall - kill.since < 30_000 && status.leader !== leaderAt(kill.since);
+  const claims = {
+    'the header says that writes are stopped, but the timeline has no gap': isStopped && !/━$/.test(writes),
+    'an event says that writes work while the header says that they are stopped':
+      isStopped && /writes (continued|resume|paused)|no gap/.test(news.join()),
+    'the events say that writes are stopped, but the header does not': !isStopped && lastReport.includes('stopped'),
+    'a prediction and the events differ about the length of an outage':
+      pause !== undefined && !notes.some(({ text }) => text === `writes resume after ${pause}`),
+    'the timeline has no gap where the leader was killed':
+      isReplaced && status.leader !== null && !columnsSince(kill.since).includes('━'),
+  };
+  return Object.entries(claims).flatMap(([claim, isFalse]) => (isFalse ? claim : []));
+}
+
+function checkWalls({ status }: State): readonly string[] {
+  const groups = groupNodes(status);
+  if (groups.length === 1 || computeConnectivity(status).cuts.size > 0) return [];
+  return groups.flatMap(({ nodes: [node, other] }) =>
+    other === undefined && node?.state === 'up' && node.silence === undefined && (node.status?.uptimeMs ?? 0) < 2_000
+      ? `${node.id} is starting, but is drawn behind a wall`
+      : [],
+  );
 }
 
 export function findFalseEvents(events: readonly ClusterEvent[]): readonly string[] {

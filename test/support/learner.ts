@@ -9,6 +9,8 @@ import type { ScenarioEnvironment } from '../../src/lab/scenario/environment.ts'
 export interface Learner {
   /** What to do on a page; null only looks. */
   readonly react: (page: LessonPage) => LessonUserInput | null;
+  /** Runs before the reaction is given, and may let time pass. */
+  readonly read?: (page: LessonPage) => Promise<void>;
   readonly language?: LessonLanguage;
   readonly progress?: LessonProgressState;
   readonly signal?: AbortSignal;
@@ -65,7 +67,11 @@ export async function learn(lesson: Lesson, env: ScenarioEnvironment, learner: L
       if (turn === answered) return;
       const input = learner.react(page);
       if (input !== null) answered = turn;
-      if (input !== null) setImmediate(() => run.input(input));
+      if (input !== null)
+        setImmediate(async () => {
+          await learner.read?.(page);
+          run.input(input);
+        });
     },
   });
   await run.run();

@@ -33,6 +33,8 @@ export interface Scene {
   readonly frames: number;
   readonly logs: Readonly<Record<string, readonly LogRow[]>>;
   readonly keys: readonly KeyValue[];
+  /** The keys of each running node that is cut off. */
+  readonly staleKeys?: Readonly<Record<string, readonly KeyValue[]>>;
   readonly checks: SafetyChecks;
   /** The versions of one key, and what each running node has of it. */
   readonly key?: {
@@ -75,10 +77,10 @@ function serializeScene(name: string): string {
 }
 
 /** A cluster that stands still in the scene, and repeats its events to a new listener. */
-export function driverOfScene({ frames, keys, logs, status }: LoadedScene): FakeDriver {
+export function driverOfScene({ frames, keys, staleKeys, logs, status }: LoadedScene): FakeDriver {
   const driver = new FakeDriver(status);
   driver.rowsOf = (node) => logs[node] ?? [];
-  driver.kv.restore(keys);
+  driver.kv.restore(keys, staleKeys);
   const { onEvent } = driver;
   driver.onEvent = (listener) => {
     for (const { events } of frames) for (const event of events) listener(event);
@@ -98,7 +100,7 @@ export async function playScene(name: string, size: Size): Promise<ConsoleSessio
   const start = frames[0]?.time ?? FAKE_NOW;
   const session = new ConsoleSession({ size, now: start - FAKE_NOW, wall: start });
   session.cluster.rowsOf = (node) => logs[node] ?? [];
-  session.store.restore(keys);
+  session.store.restore(keys, scene.staleKeys);
   if (lesson !== undefined) {
     session.take({ type: 'lesson', shown: lesson.page });
     session.take({ type: 'trace', trace: { ...EMPTY_MESSAGE_TRACE, rows: lesson.messages } });

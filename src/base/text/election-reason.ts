@@ -3,7 +3,7 @@
  * releases report them, and recordings and `--json` keep them. `*` is a node, a list of nodes or a number.
  */
 export const ELECTION_REASONS: Readonly<Record<string, string>> = {
-  'asked to': 'on request',
+  'asked to': 'prompted by start or elect',
   'no leader in sight': 'no heartbeat from a leader',
   '* seems to be gone': 'connection to leader $1 lost',
   'no word from * for * ms': 'no heartbeat from $1 for $2 ms',

@@ -12,7 +12,8 @@ import { fitRow, plainText, type Row, rowWidth, span, spread, withText } from '.
 import type { Glyphs } from '../drawing/theme.ts';
 import { findingsOf } from '../state/diagnosis.ts';
 import { lateAfterMs } from '../state/liveness.ts';
-import { awaitsElection, stoppedSince, whyWritesStop } from '../state/outage.ts';
+import { awaitsElection } from '../state/outage.ts';
+import { shownOutage } from '../state/outage-reports.ts';
 import { homeOf } from '../state/pane.ts';
 import { clusterCommit } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
@@ -29,12 +30,12 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const label = state.debug === null ? renderLiveness(state) : renderDebugLabel(state.debug);
   const faults = status.faults.length === 0 ? [] : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
   const broken = isViolated(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
-  const stop = whyWritesStop(status);
+  const outage = shownOutage(state);
   // In the debugger, an election is the subject and not an alarm.
-  if (stop !== null && !(state.debug !== null && awaitsElection(status))) {
-    const since = state.debug === null ? stoppedSince(state.metrics.phases, state.wall) : null;
+  if (outage !== null && !(state.debug !== null && awaitsElection(status))) {
+    const since = state.debug === null ? outage.from : null;
     const length = since === null || state.wall - since < 1_000 ? '' : ` for ${formatAge(state.wall - since)}`;
-    const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(stop, width)}`)];
+    const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(outage.reason, width)}`)];
     const left = parts.flatMap((part) => [part, span('  ')]).slice(0, -1);
     const isLive = plainText(label) === 'LIVE ';
     const right =

@@ -8,7 +8,7 @@ import { dim, type Row, rowWidth, type Style, span, spread, textRow, truncateRow
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
-import { whyWritesStop } from '../state/outage.ts';
+import { shownOutage } from '../state/outage-reports.ts';
 import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
@@ -29,7 +29,7 @@ export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wa
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {
   const { flash, moment, torture } = state;
   // A reason that is too long for the header's band stays here.
-  const isStopped = (whyWritesStop(state.status)?.length ?? width) <= width - BAND_CELLS;
+  const isStopped = (shownOutage(state)?.reason.length ?? width) <= width - BAND_CELLS;
   const health = chooseHealth(state, isStopped);
   const alarm =
     health.severity === 'error' && !isStopped

@@ -7,6 +7,7 @@ import { addEvents } from '../state/events.ts';
 import { onVisibleNode } from '../state/filter.ts';
 import { type Message, type Step, takeEffects } from '../state/messages.ts';
 import { addMetricsSample } from '../state/metrics.ts';
+import { reportOutages } from '../state/outage-reports.ts';
 import { overlayOf, registry, viewOf } from '../state/pane.ts';
 import { reportOutcomes } from '../state/prediction-reports.ts';
 import { updatePredictions } from '../state/predictions.ts';
@@ -31,7 +32,7 @@ export function update(before: State, message: Message): Step {
 function apply(state: State, message: Message): State {
   switch (message.type) {
     case 'data':
-      return reportOutcomes(takeData(state, message));
+      return reportOutcomes(reportOutages(takeData(state, message)));
     case 'clock':
       return reportOutcomes(state.live === null ? updateRate(state) : state);
     case 'key':
@@ -75,15 +76,16 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
   const { ownsNodes, checks, events, dropped } = message;
   const status = alignStatuses(message.status);
   const { now, wall, live } = before;
-  const items = live === null ? addEvents(before.events.items, events) : before.events.items;
+  const present = addEvents(live?.events ?? before.events.items, events);
+  const items = live === null ? present : before.events.items;
   const state = {
     ...before,
     ownsNodes,
-    metrics: addMetricsSample(before.metrics, status, wall),
+    metrics: addMetricsSample(before.metrics, status, wall, present),
     predictions: updatePredictions(before.predictions, status, wall),
     events: items === before.events.items && dropped === 0 ? before.events : { items, dropped: before.events.dropped + dropped },
   };
-  if (live !== null) return { ...state, live: { status, events: addEvents(live.events, events), checks: checks ?? live.checks } };
+  if (live !== null) return { ...state, live: { status, events: present, checks: checks ?? live.checks } };
   const isMember = (id: string): boolean => status.nodes.some((node) => node.id === id);
   const settles = now - state.settledAt >= RTT_REFRESH_MS;
   const next = {

@@ -1,11 +1,12 @@
 /** `replay FILE`: shows a recorded run in the console, or prints its events as lines without a terminal. */
 
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
-import { InvalidRecordingError, loadClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import { InvalidRecordingError, loadClusterRecording, type OnStatus } from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
+import { addEvents } from '../state/events.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
 import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';
 import { formatEventLine } from './event-stream.ts';
@@ -16,8 +17,10 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   const file = args[0] ?? '';
   let metrics = NO_METRICS;
   let predictions = NO_PREDICTIONS;
-  const recording = await loadRecording(file, (status, time) => {
-    metrics = addMetricsSample(metrics, status, time);
+  let seen: readonly ClusterEvent[] = [];
+  const recording = await loadRecording(file, (status, time, added) => {
+    seen = addEvents(seen, added);
+    metrics = addMetricsSample(metrics, status, time, seen);
     predictions = updatePredictions(predictions, status, time);
   });
   const events = recording.events().map(({ event }) => event);
@@ -30,7 +33,7 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   return runFullScreenConsole(invocation, driver, { replay: { recording, metrics, predictions } });
 }
 
-async function loadRecording(file: string, onStatus: (status: ClusterStatus, time: number) => void): Promise<ClusterRecording> {
+async function loadRecording(file: string, onStatus: OnStatus): Promise<ClusterRecording> {
   try {
     return await loadClusterRecording(file, onStatus);
   } catch (error) {

@@ -8,6 +8,7 @@ import { ShellSession } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
+import { announceStaleKeys } from './spoken-keys.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
 /** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
@@ -60,6 +61,7 @@ export class ScreenReaderAnnouncer {
       }),
       this.#driver.onStatus?.(() => this.#poll()),
       () => this.#predictions.stop(),
+      announceStaleKeys(this.#driver, this.#say),
     );
     past = false;
     this.#predictions.status(this.#driver.status());

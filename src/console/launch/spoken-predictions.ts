@@ -3,6 +3,7 @@
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { evaluatePrediction, formatOutcome } from '../state/outcome.ts';
+import { addPhase, type Phase } from '../state/phases.ts';
 import { canOutcomeChange, markReported, unreportedOutcomes } from '../state/prediction-reports.ts';
 import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';
 
@@ -32,6 +33,7 @@ const CLOCK_TOLERANCE_MS = 1_000;
 export function createPredictionAnnouncer(say: (text: string) => void, wall: () => number = Date.now): PredictionAnnouncer {
   let predictions = NO_PREDICTIONS;
   let events: readonly ClusterEvent[] = [];
+  let phases: readonly Phase[] = [];
   let timer: NodeJS.Timeout | null = null;
   const periods = new Map<number, MeasuredPeriod>();
 
@@ -39,12 +41,13 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
     for (const prediction of predictions.list) {
       const period = periods.get(prediction.fault.id);
       if (period === undefined || period.to !== null) continue;
-      const isOpen = canOutcomeChange(prediction, wall()) && evaluatePrediction(prediction, events, wall()).verdict === 'open';
+      const isOpen =
+        canOutcomeChange(prediction, wall()) && evaluatePrediction(prediction, { events, phases }, wall()).verdict === 'open';
       if (prediction.reported !== null || !isOpen) periods.set(prediction.fault.id, { ...period, to: wall() });
     }
   };
   const observe = (): void => {
-    for (const { prediction, outcome, verdict } of unreportedOutcomes(predictions, events, wall())) {
+    for (const { prediction, outcome, verdict } of unreportedOutcomes(predictions, { events, phases }, wall())) {
       predictions = markReported(predictions, prediction, verdict);
       say(`Outcome ${formatOutcome(prediction, outcome)}.`);
     }
@@ -63,6 +66,7 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
 
   return {
     status: (status) => {
+      phases = addPhase(phases, status, wall(), { events, previousAt: predictions.statuses.at(-1)?.at ?? wall() });
       const before = predictions.list;
       predictions = updatePredictions(predictions, status, wall());
       for (const { fault, forecast } of predictions.list) {

@@ -61,14 +61,14 @@ function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boo
   return isStoreNewer(state, seen) || [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
 }
 
-interface QueriedNode {
+export interface QueriedNode {
   readonly id: NodeId;
   readonly state: NodeProcessState;
   /** Absent for the newest revision; null if the revision at the past moment is unknown. */
   readonly revision?: number | null;
 }
 
-const REPLICA_DEADLINE_MS = 800;
+export const REPLICA_DEADLINE_MS = 800;
 /** Maximum number of versions of a key that the console loads; the command `history KEY` lists all. */
 const MAX_VERSIONS = 200;
 
@@ -82,8 +82,8 @@ export async function readDetail(driver: ClusterDriver, key: string, at: Revisio
   return { ...history, answers: new Map(await Promise.all(answers)) };
 }
 
-async function readReplica(
-  { kv }: ClusterDriver,
+export async function readReplica(
+  { kv }: Pick<ClusterDriver, 'kv'>,
   { id, state, revision: past }: QueriedNode,
   key: string,
 ): Promise<ReplicaAnswer> {

@@ -1,9 +1,9 @@
 /** The cluster's metrics over time, one sample a second, derived from cluster statuses. */
 import { majority } from '../../base/majority.ts';
-import type { ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
-import { addPhase, type Phase } from './outage.ts';
+import { addPhase, type Phase } from './phases.ts';
 import { addCounterChange, type CounterChange, rateOfCounter } from './polled-counter.ts';
 
 /** Maximum number of metrics samples: ten minutes with one sample a second. */
@@ -16,6 +16,8 @@ const LATENCY_SECONDS = 5;
 export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
   readonly second: number;
+  /** An index that was committed by the end of that second. */
+  readonly commit: number;
   readonly commitsPerSecond: number;
   /** Changes of the store. Elections and sessions also commit entries. */
   readonly writesPerSecond: number;
@@ -28,8 +30,7 @@ export interface MetricsSample {
   readonly commitMs: number | null;
   /** 99th percentile of recent fsync times in milliseconds, on the running node where it is highest. */
   readonly fsyncMs: number;
-  /** 99th percentile of the event loop delay in milliseconds, on the running node where it is highest. */
-  /** Null if the nodes have no event loop. */
+  /** The same for the delay of the event loop. Null if the nodes have no event loop. */
   readonly loopMs: number | null;
   readonly memoryBytes: number;
   /** Calls of etcd's API at all nodes; absent if none serves it. */
@@ -43,6 +44,8 @@ export interface MetricsHistory {
   /** Metrics samples, oldest first, at most one a second. A longer time without data has no samples. */
   readonly samples: readonly MetricsSample[];
   readonly phases: readonly Phase[];
+  /** The time of the newest status. */
+  readonly updatedAt?: number;
   /** For a polled cluster, the recent changes of its counters. */
   readonly polled?: Readonly<Record<'commit' | 'revision', readonly CounterChange[]>>;
   /** Values collected in the current second. They become a metrics sample when the second is over. */
@@ -60,20 +63,25 @@ export interface MetricsHistory {
 export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
 /** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
-export function addMetricsSample(before: MetricsHistory, cluster: ClusterStatus, wall: number): MetricsHistory {
+export function addMetricsSample(
+  before: MetricsHistory,
+  cluster: ClusterStatus,
+  wall: number,
+  events: readonly ClusterEvent[] = [],
+): MetricsHistory {
   const second = Math.floor(wall / SECOND_MS);
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
   const leader = findLeaderNode(cluster)?.status;
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
   const { open } = before;
   const etcdCalls = countEtcdCalls(cluster);
-  const phases = addPhase(before.phases, cluster, wall);
+  const phases = addPhase(before.phases, cluster, wall, { events, previousAt: before.updatedAt ?? wall });
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
   const polled = cluster.polling && {
     commit: addCounterChange(before.polled?.commit ?? [], commit, wall),
     revision: addCounterChange(before.polled?.revision ?? [], revision, wall),
   };
-  const metrics = { ...before, ...(polled && { polled }) };
+  const metrics = { ...before, updatedAt: wall, ...(polled && { polled }) };
   const next = { second, leader: cluster.leader, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
   if (second === open.second)
@@ -121,6 +129,7 @@ function sampleOf(
     .filter(({ second, commitMs }) => commitMs !== null && open.second - second < LATENCY_SECONDS);
   return {
     second: open.second,
+    commit: open.commit,
     commitsPerSecond,
     waiting,
     commitMs:

@@ -11,10 +11,19 @@ export interface NodeGroup {
   readonly hasQuorum: boolean;
 }
 
+/** The time that a node and its peers get to connect after its start. */
+const CONNECT_MS = 5_000;
+
+/** An uptime of 0 is unknown. */
+export const isStarting = ({ state, status, silence }: ObservedNode): boolean =>
+  state === 'up' && (status === null ? silence === undefined : status.uptimeMs > 0 && status.uptimeMs < CONNECT_MS);
+
 /** Whether messages from one node to another are lost, by an injected fault or as the nodes observe it. */
 export function isCut(status: ClusterStatus, from: NodeId, to: NodeId): boolean {
   const link = `${from}>${to}`;
-  return observeConnectivity(status).cuts.has(link) || (status.faults.length > 0 && computeConnectivity(status).cuts.has(link));
+  if (status.faults.length > 0 && computeConnectivity(status).cuts.has(link)) return true;
+  if (!observeConnectivity(status).cuts.has(link)) return false;
+  return !status.nodes.some((node) => (node.id === from || node.id === to) && isStarting(node));
 }
 
 const GROUPS = new WeakMap<ClusterStatus, readonly NodeGroup[]>();
@@ -30,12 +39,14 @@ function findGroups(status: ClusterStatus): readonly NodeGroup[] {
   const { running, voters } = observeConnectivity(status);
   const touches = (group: readonly NodeId[], id: NodeId): boolean =>
     group.some((other) => !isCut(status, id, other) || !isCut(status, other, id));
+  const mayJoinGroups = (node: ObservedNode): boolean => !isStarting(node) || status.faults.length > 0;
+  const settled = status.nodes.filter((node) => running.has(node.id) && mayJoinGroups(node));
   let groups: NodeId[][] = [];
-  for (const id of running)
+  for (const { id } of settled)
     groups = [...groups.filter((group) => !touches(group, id)), [id, ...groups.filter((group) => touches(group, id)).flat()]];
   groups.sort((a, b) => b.length - a.length);
-  // A node that does not run reports no cuts, so it must not join two groups.
-  for (const { id } of status.nodes.filter((node) => !running.has(node.id))) {
+  // A node that does not run reports no cuts, and those of a starting one do not count, so they must not join two groups.
+  for (const { id } of status.nodes.filter((node) => !settled.includes(node))) {
     const home = groups.find((group) => touches(group, id));
     if (home === undefined) groups.push([id]);
     else home.push(id);

@@ -1,7 +1,7 @@
-/** Why writes fail, and the phases of the cluster that the timeline draws. */
+/** Why writes fail, judged from one status. `phases.ts` follows that over time. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { computeConnectivity, countReachableVotes } from '../../ops/explain/connectivity.ts';
 import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
 import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
@@ -18,7 +18,15 @@ export function whyWritesStop(cluster: ClusterStatus): string | null {
 /** Whether writes wait only for an election, and not for a quorum or a repair. */
 export function awaitsElection(cluster: ClusterStatus): boolean {
   const outage = findOutage(cluster, []);
-  return outage?.kind === 'no-leader' && outage.nodes.length === 0;
+  return outage === null ? awaitsFirstCommit(cluster) : outage.kind === 'no-leader' && outage.nodes.length === 0;
+}
+
+/** A new leader serves once it has committed an entry of its own term. On busy disks that takes longer than the election. */
+function awaitsFirstCommit(cluster: ClusterStatus): boolean {
+  const leader = findLeaderNode(cluster)?.status;
+  if (leader == null || leader.lastTerm !== leader.term) return false;
+  const { tail, commitIndex, term } = leader;
+  return (tail.terms[Math.max(0, commitIndex - tail.first)] ?? term) < term;
 }
 
 function findReason(cluster: ClusterStatus): string | null {
@@ -40,6 +48,7 @@ function findReason(cluster: ClusterStatus): string | null {
     return `${leader.id} leads, but is cut off from the majority`;
   if (leader.status.fullDisk !== undefined) return `the disk of the leader ${leader.id} is full`;
   if (leader.status.shortage?.refusesWrites) return 'the store is full, and accepts only deletes';
+  if (awaitsFirstCommit(cluster)) return `the new leader ${leader.id} has not committed yet`;
   const [alarm] = [
     ...nodes.flatMap(({ alarms = [] }) => alarms),
     ...(cluster.databases?.formerAlarms ?? []).map((each) => each.alarm),
@@ -47,45 +56,8 @@ function findReason(cluster: ClusterStatus): string | null {
   return alarm === undefined ? null : `a database is ${alarm === 'no-space' ? 'full' : 'corrupt'}`;
 }
 
-function isCutOff(cluster: ClusterStatus, id: NodeId): boolean {
+export function isCutOff(cluster: ClusterStatus, id: NodeId): boolean {
   const links = computeConnectivity(cluster);
   const votes = countReachableVotes(id, links);
   return links.cuts.size > 0 && votes > 0 && votes < majority(links.voters.length);
-}
-
-/** A time without a change of the leader, of the faults, or of whether writes work. It lasts until the next one begins. */
-export interface Phase {
-  /** In milliseconds since 1970. */
-  readonly at: number;
-  readonly leader: NodeId | null;
-  readonly term: number;
-  readonly isStopped: boolean;
-  readonly faults: readonly ActiveFault[];
-}
-
-const MAX_PHASES = 1_000;
-/** The list of faults is polled, so the console learns of a fault up to this long after it began. */
-const FAULT_SEEN_MS = 1_500;
-
-export function addPhase(phases: readonly Phase[], cluster: ClusterStatus, at: number): readonly Phase[] {
-  const { leader, faults } = cluster;
-  const phase = {
-    at,
-    leader,
-    term: findLeaderNode(cluster)?.status?.term ?? 0,
-    isStopped: whyWritesStop(cluster) !== null,
-    faults,
-  };
-  const keyOf = (each: Phase): string => [each.leader, each.term, each.isStopped, ...each.faults.map(({ id }) => id)].join();
-  const last = phases.at(-1);
-  if (last !== undefined && keyOf(last) === keyOf(phase)) return phases;
-  const since = faults.find(({ since }) => since > Math.max(last?.at ?? at, at - FAULT_SEEN_MS) && since < at)?.since;
-  return [...phases.slice(1 - MAX_PHASES), { ...phase, at: since ?? at }];
-}
-
-/** When the outage at the time `at` began; null if there was none, or if it is older than the first phase. */
-export function stoppedSince(phases: readonly Phase[], at: number): number | null {
-  const before = phases.findLastIndex((phase) => phase.at <= at && !phase.isStopped);
-  const since = before < 0 ? undefined : phases[before + 1]?.at;
-  return since !== undefined && since <= at ? since : null;
 }

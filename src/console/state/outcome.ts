@@ -5,14 +5,12 @@ import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { actionTypeOf } from '../../ops/explain/node-texts.ts';
+import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
 /** Commits this soon after a fault may be earlier proposals, so they do not contradict a forecast that writes stop. */
 const GRACE_MS = 1_000;
-/**
- * Minimum milliseconds for which entries must have waited without a commit before writes count as stopped. A forecast that a
- * fault causes no election is confirmed after the same time.
- */
+/** A forecast that a fault causes no election is confirmed after this time. A shorter outage contradicts no forecast. */
 const SETTLED_MS = 2_500;
 /** Shorter gaps between commits are not blamed on a fault, because statuses arrive only five times a second. */
 const STEADY_GAP_MS = 400;
@@ -28,6 +26,8 @@ export interface PredictionOutcome {
   readonly observed: string;
   /** Observed effects of the fault that contradict its forecast; empty unless the verdict is `broken`. */
   readonly wrong: readonly string[];
+  /** Whether writes were stopped when the observation ended. */
+  readonly isStopped: boolean;
 }
 
 /** The observed effects of a fault until the time `end`. */
@@ -41,24 +41,33 @@ interface Observation {
   readonly written: readonly number[];
   /** Whether the leader had uncommitted entries when the observation of the fault ended. */
   readonly waits: boolean;
-  /** The time since which entries have waited without a break. An idle cluster commits nothing either. */
-  readonly waitsSince: number;
+  /** The newest outage that lasted beyond the beginning of the fault. */
+  readonly outage: Outage | null;
   /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
   readonly steady: boolean;
 }
 
-/**
- * Compares the effects of a fault with its forecast. `events`: sorted by time, at least all since the fault began.
- * `wall`: time of the evaluation.
- */
-export function evaluatePrediction(prediction: Prediction, events: readonly ClusterEvent[], wall: number): PredictionOutcome {
-  const seen = observe(prediction, events, wall);
-  const wrong = contradictions(seen);
-  const predicted = formatFaultForecast(prediction.forecast);
-  return { verdict: verdictOf(seen, wrong, wall), predicted, observed: observedText(seen), wrong };
+/** What has happened, at least since the fault began. Both lists are sorted by time. */
+export interface ClusterHistory {
+  readonly events: readonly ClusterEvent[];
+  readonly phases: readonly Phase[];
 }
 
-function observe(prediction: Prediction, events: readonly ClusterEvent[], wall: number): Observation {
+/** Compares the effects that a fault has had until the time `wall` with its forecast. */
+export function evaluatePrediction(prediction: Prediction, history: ClusterHistory, wall: number): PredictionOutcome {
+  const seen = observe(prediction, history, wall);
+  const wrong = contradictions(seen);
+  const predicted = formatFaultForecast(prediction.forecast);
+  return {
+    verdict: verdictOf(seen, wrong, wall),
+    predicted,
+    observed: observedText(seen),
+    wrong,
+    isStopped: seen.outage?.to === null,
+  };
+}
+
+function observe(prediction: Prediction, { events, phases }: ClusterHistory, wall: number): Observation {
   const { since } = prediction.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
   const interferedAt =
@@ -73,8 +82,9 @@ function observe(prediction: Prediction, events: readonly ClusterEvent[], wall: 
   const grown = growthTimes(samples, 'commit');
   const written = growthTimes(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
-  const waitsSince = samples[samples.findLastIndex(({ waits }) => !waits) + 1]?.at ?? end;
-  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, waitsSince, steady };
+  // An outage that begins at the end of the observation belongs to the next fault.
+  const outage = listOutages(phases, end < wall ? end - 1 : end).findLast(({ to }) => to === null || to > since) ?? null;
+  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outage, steady };
 }
 
 function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
@@ -105,15 +115,15 @@ function contradictions(seen: Observation): readonly string[] {
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
     deviations.push(`${first.node} was not expected to win`);
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  if (stops && seen.grown.some((at) => at > fault.since + GRACE_MS)) deviations.push('writes continued');
-  if (!stops && stoppedSince(seen) !== null) deviations.push('writes stopped');
+  if (stops && seen.outage?.to !== null && seen.grown.some((at) => at > fault.since + GRACE_MS))
+    deviations.push('writes continued');
+  if (!stops && isLongOutage(seen)) deviations.push('writes stopped');
   return deviations;
 }
 
-/** Returns when commits stopped while entries were waiting, or null if the gap is too short to count. */
-function stoppedSince({ prediction, grown, waits, waitsSince, end }: Observation): number | null {
-  const from = Math.max(grown.at(-1) ?? 0, waitsSince, prediction.fault.since);
-  return waits && end - from > Math.max(SETTLED_MS, prediction.forecast.withinMs + GRACE_MS) ? from : null;
+function isLongOutage({ prediction: { fault, forecast }, outage, end }: Observation): boolean {
+  if (outage === null) return false;
+  return (outage.to ?? end) - Math.max(outage.from ?? 0, fault.since) > Math.max(SETTLED_MS, forecast.withinMs + GRACE_MS);
 }
 
 function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
@@ -129,8 +139,9 @@ function verdictOf(seen: Observation, wrong: readonly string[], wall: number): P
   return end < wall ? 'cut short' : 'open';
 }
 
-/** Whether a gap in formerly frequent commits has not ended yet, so that its length cannot be reported. */
-function isInGap({ end, grown, steady, waits }: Observation): boolean {
+/** Whether an outage, or a gap in frequent commits, has not ended yet, so that its length cannot be reported. */
+function isInGap({ end, grown, steady, waits, outage }: Observation): boolean {
+  if (outage?.to === null) return true;
   return steady && waits && end - (grown.at(-1) ?? end) >= STEADY_GAP_MS;
 }
 
@@ -147,11 +158,11 @@ function electedText({ prediction, elected, end }: Observation): string {
 }
 
 function commitsText(seen: Observation): string {
-  const { prediction, elected, grown, end, steady, written } = seen;
+  const { prediction, grown, end, steady, written, outage } = seen;
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
-  const stopped = stoppedSince(seen);
-  if (stopped !== null) return `no commit for ${formatTimeBetween(stopped, end)}, entries are waiting`;
+  if (outage !== null)
+    return `writes ${outage.to === null ? 'stopped' : 'paused'} for ${formatOutageLength(outage.from ?? since, outage.to ?? end)}`;
   if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped') {
     if (after.length > 0) return 'commits continued';
     return `no commit for ${formatTimeBetween(Math.max(since, grown.at(-1) ?? since), end)}`;
@@ -161,9 +172,7 @@ function commitsText(seen: Observation): string {
     return steady ? 'no more commits' : 'no writes meanwhile';
   }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
-  // A late report of the old leader's commits can split the gap, but nothing is committed until the election.
-  const leaderlessMs = prediction.forecast.writes === 'pause' ? (elected[0]?.at ?? since) - since : 0;
-  const gap = Math.max(longestGap(grown, since), leaderlessMs);
+  const gap = longestGap(grown, since);
   return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatTimeBetween(0, gap)}`;
 }
 

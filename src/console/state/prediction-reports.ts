@@ -1,7 +1,8 @@
 /** Reports in the event list whether the forecast of each fault was right, and reports again if that changes. */
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+
 import { addOwnEvent } from './events.ts';
-import { evaluatePrediction, formatOutcome, type PredictionOutcome } from './outcome.ts';
+import { type ClusterHistory, evaluatePrediction, formatOutcome, type PredictionOutcome } from './outcome.ts';
+import { findOpenOutage } from './phases.ts';
 import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './predictions.ts';
 import type { State } from './state.ts';
 
@@ -10,16 +11,18 @@ const LATE_MS = 2_000;
 
 export function unreportedOutcomes(
   { list }: Predictions,
-  events: readonly ClusterEvent[],
+  history: ClusterHistory,
   wall: number,
 ): readonly { readonly prediction: Prediction; readonly outcome: PredictionOutcome; readonly verdict: 'kept' | 'broken' }[] {
   return list
     .filter((prediction) => canOutcomeChange(prediction, wall))
     .flatMap((prediction) => {
-      const outcome = evaluatePrediction(prediction, events, wall);
+      const outcome = evaluatePrediction(prediction, history, wall);
       const { verdict } = outcome;
       if ((verdict !== 'kept' && verdict !== 'broken') || verdict === prediction.reported || prediction.reported === 'broken')
         return [];
+      // During the outage of a later fault, a report that writes continued would read as news.
+      if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
       return [{ prediction, outcome, verdict }];
     });
 }
@@ -37,7 +40,11 @@ export function markReported(predictions: Predictions, reported: Prediction, ver
 
 export function reportOutcomes(state: State): State {
   if (state.replay) return state;
-  const outcomes = unreportedOutcomes(state.predictions, state.live?.events ?? state.events.items, state.wall);
+  const outcomes = unreportedOutcomes(
+    state.predictions,
+    { events: state.live?.events ?? state.events.items, phases: state.metrics.phases },
+    state.wall,
+  );
   let next = state;
   for (const { prediction, outcome, verdict } of outcomes) {
     const severity = verdict === 'kept' ? 'info' : 'warn';
@@ -53,7 +60,7 @@ export function reportOutcomes(state: State): State {
   return next;
 }
 /** The outcome of a fault as far as it is known at the shown moment; null without a forecast. */
-export function outcomeOfFault({ predictions, events, wall }: State, id: number | null): PredictionOutcome | null {
+export function outcomeOfFault({ predictions, events, metrics, wall }: State, id: number | null): PredictionOutcome | null {
   const prediction = predictions.list.find(({ fault }) => fault.id === id);
-  return prediction === undefined ? null : evaluatePrediction(prediction, events.items, wall);
+  return prediction === undefined ? null : evaluatePrediction(prediction, { events: events.items, phases: metrics.phases }, wall);
 }

@@ -47,6 +47,9 @@ const DEADLINE_MS = 1_000;
 const LEASE_TTL_MS = 15_000;
 const TICKS_PER_RENEWAL = 60;
 
+/** The keys of one run differ only after this prefix. */
+export const TRAFFIC_FOLDER = /^traffic\/[0-9a-f]+\//;
+
 export const isTrafficKey = (key: string): boolean => /^traffic\/[0-9a-f]+\/k\d$/.test(key);
 
 export class TrafficGenerator {

@@ -1,6 +1,5 @@
 /** The panels that show what the cluster has done lately: the timeline, plots and events. They take the room that a view leaves. */
 
-import { clamp } from '../../base/numbers.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import type { Area } from '../drawing/layout.ts';
@@ -13,7 +12,7 @@ import { memoize } from '../state/memoize.ts';
 import type { State } from '../state/state.ts';
 import { framePanel, shapesOf } from './box.ts';
 import { NO_EVENTS, renderEvent } from './event-row.ts';
-import { drawPlotPanels, MIN_PLOT_ROWS } from './plots.ts';
+import { drawPlotPanels, measurePlots, SMALL_PLOT_ROWS } from './plots.ts';
 import { drawTimeline } from './timeline.ts';
 
 type Rows = readonly Row[];
@@ -24,13 +23,14 @@ export const TIMELINE_ROWS = 7;
 /** A list of events with fewer rows has each on one row. */
 const FULL_EVENTS_ROWS = 6;
 const MIN_EVENTS_ROWS = 5;
+/** The keys and events get this many rows before the plots get any. */
+export const USUAL_LIST_ROWS = 8;
 
 /** Fills an area of at least `TIMELINE_ROWS` rows with as many of the panels as fit. */
 export function drawHistoryPanels(state: State, { width, height }: Area, glyphs: Glyphs, hasEvents: boolean): Rows {
   const rest = height - TIMELINE_ROWS;
-  const wanted = hasEvents && rest >= MIN_EVENTS_ROWS ? clamp(countRecentEvents(state) + 2, MIN_EVENTS_ROWS, rest >> 1) : 0;
-  const plots = rest - wanted >= MIN_PLOT_ROWS ? rest - wanted : 0;
-  const events = wanted === 0 ? 0 : rest - plots;
+  const events = hasEvents && rest >= MIN_EVENTS_ROWS ? rest - measurePlots(state, rest - USUAL_LIST_ROWS) : 0;
+  const plots = rest - events >= SMALL_PLOT_ROWS ? rest - events : 0;
   return [
     ...drawTimePanel(state, { width, height: height - plots - events }, glyphs),
     ...drawPlotPanels(state, { width, height: plots }, glyphs),
@@ -78,11 +78,13 @@ export const drawEventsPanel = (state: State, { width, height }: Area, glyphs: G
 
 const listMainEvents = memoize(['events'], ({ events }) => foldEvents(events.items).filter((event) => !isMinor(event)));
 
-export const countRecentEvents = (state: State): number => listMainEvents(state).length;
-
-const renderRecentEvents = memoize(['events'], (state, width: number, height: number, glyphs: Glyphs): Rows => {
+const renderRecentEvents = memoize(['events', 'lesson'], (state, width: number, height: number, glyphs: Glyphs): Rows => {
   const wraps = height > FULL_EVENTS_ROWS;
-  const shown = listMainEvents(state).slice(1 - height);
+  // The events of a lesson's set-up would only distract.
+  const since = state.lesson?.shown.showsKeys ? (state.lesson.shown.log?.since ?? 0) : 0;
+  const shown = listMainEvents(state)
+    .filter(({ time }) => time >= since)
+    .slice(1 - height);
   const blocks = shown.map((event) => renderEvent(event, { shown, width, wraps }, glyphs));
   while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
   return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];

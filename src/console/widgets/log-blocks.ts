@@ -1,6 +1,6 @@
 /** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
 
-import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { LESSON_KEY_PREFIX, type LessonLog } from '../../lab/lesson/shown.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
@@ -12,12 +12,11 @@ import {
   type LogMatrixCell,
   lacksSnapshot,
 } from '../../ops/explain/log-cells.ts';
-import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
-import type { LogRow } from '../../store/replica/status.ts';
 import { clickable, dim, type Row, rowWidth, type Span, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { blanks, centre, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { cellAt, type LogColumn, planLogColumns } from './log-columns.ts';
+import { labelEntry } from './log-label.ts';
 import { termStyle } from './node-state.ts';
 
 export interface LogScene {
@@ -32,9 +31,6 @@ export interface LogScene {
   readonly isFolded?: boolean;
   readonly lesson?: LessonLog;
 }
-
-/** The keys of the console's own traffic differ only after this prefix. */
-const TRAFFIC_FOLDER = /^traffic\/[0-9a-f]+\//;
 
 type Block = LogColumn & LogMatrixCell;
 
@@ -113,28 +109,15 @@ function withoutKeyPrefix(label: string, room: number, { ellipsis }: Glyphs): st
   return measureTextWidth(label) <= room ? label : label.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
 }
 
-function entryLabels(
-  { logs, isFolded, lesson, glyphs }: LogScene,
-  index: number,
-  { state, term }: LogMatrixCell,
-): readonly string[] {
+function entryLabels({ logs, isFolded, lesson }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
   if (term === 0) return state === 'compacted' ? ['snapshot', 'snap'] : [];
   const row =
     findLoadedEntry(logs, { index, term }) ?? lesson?.entries.find((each) => each.index === index && each.term === term);
   if (row === undefined) return [`T${term}`, String(term)];
-  const command = shortCommand(lesson === undefined ? row : { ...row, text: row.text.replace(LESSON_KEY_PREFIX, '') });
+  const label = labelEntry(lesson === undefined ? row : { ...row, text: row.text.replace(LESSON_KEY_PREFIX, '') });
   const continuesTerm =
     isFolded && index > (lesson?.first ?? 1) && logs.status.nodes.every((node) => cellAt(node, index - 1, logs).term === term);
-  const label = command.replace(TRAFFIC_FOLDER, `${glyphs.ellipsis}/`);
   return [continuesTerm ? label : `T${term} ${label}`, `T${term}`, String(term)];
-}
-
-function shortCommand({ kind, text }: LogRow): string {
-  if (kind !== 'command') return kind === 'noop' ? 'no-op' : 'members';
-  const command = parseLoggedCommand(text.replace(/(?<=") with lease \d+$/, ''));
-  if (command.type === 'open-session') return 'session';
-  const isSimple = command.type === 'put' && !command.key.includes('=') && /^[^\s"]+$/.test(command.value);
-  return sanitizeUntrustedText(isSimple ? `${command.key}=${command.value}` : text, 40);
 }
 
 function stretchLabels({ glyphs, normalLag = 0 }: LogScene, { first, last, state, term, type }: Block): readonly string[] {

@@ -21,13 +21,15 @@ interface Plot {
   readonly text: (value: number) => string;
   /** Lower limit for the value at the plot's upper edge, so that small fluctuations do not look large. */
   readonly least: number;
+  /** A delay from this value on is remarkable. Outside the Metrics view the scale reaches it, so a healthy value looks low. */
+  readonly high?: number;
   /** Rates of work have the colour of the timeline's writes. */
   readonly style?: Style;
   /** Why the plot may have no values. */
   readonly none?: string;
 }
 
-const LOOP_DELAY: Plot = { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 5 };
+const LOOP_DELAY: Plot = { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 5, high: 100 };
 
 const PLOTS: readonly Plot[] = [
   {
@@ -42,9 +44,10 @@ const PLOTS: readonly Plot[] = [
     pick: ({ commitMs }) => commitMs,
     text: formatDurationMs,
     least: 10,
+    high: 100,
     none: 'no recent writes',
   },
-  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2 },
+  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2, high: 50 },
   LOOP_DELAY,
   { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10 },
   { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576 },
@@ -65,7 +68,13 @@ export function plotsOf({ metrics: { samples } }: State): readonly Plot[] {
 }
 
 /** A frame, the time axis and three rows of bars. */
-export const MIN_PLOT_ROWS = 6;
+const FULL_PLOT_ROWS = 6;
+/** A frame around one row of bars. */
+export const SMALL_PLOT_ROWS = 3;
+/** With this many spare rows, the lists do not miss those that the axes take. */
+const AMPLE_ROWS = 20;
+/** Plots grow once a delay was high in some of the last seconds. A single spike does not move the panels. */
+const REMARKABLE = { seconds: 3, of: 20 };
 /** From this height on, a grid of plots has a second row. */
 const TWO_ROWS_FROM = 16;
 const MIN_PLOT_CELLS = 36;
@@ -76,6 +85,18 @@ const MAX_SECONDS = 60;
 const YOUNG_SECONDS = 15;
 /** An idle cluster gets a sample only every few seconds. */
 const CURRENT_SECONDS = 5;
+
+/** How many of `spare` rows the plots take from the keys and events. */
+export function measurePlots({ metrics, wall }: State, spare: number): number {
+  if (spare < SMALL_PLOT_ROWS) return 0;
+  if (spare >= AMPLE_ROWS) return FULL_PLOT_ROWS;
+  const recent = metrics.samples.filter(({ second }) => second < wall / 1_000 && second >= wall / 1_000 - REMARKABLE.of);
+  const high = recent.filter((sample) => PLOTS.some((plot) => isHigh(plot, plot.pick(sample))));
+  return high.length >= REMARKABLE.seconds && spare >= FULL_PLOT_ROWS ? FULL_PLOT_ROWS : SMALL_PLOT_ROWS;
+}
+
+const isHigh = ({ high = Number.POSITIVE_INFINITY }: Plot, value: number | null = null): boolean =>
+  value !== null && value >= high;
 
 /** Fills an area with framed plots. With a single row, the timeline above it stands for the first plot. */
 export function drawPlotPanels(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
@@ -89,15 +110,21 @@ export function drawPlotPanels(state: State, { width, height }: Area, glyphs: Gl
     beside(
       plots.slice(y * columns, (y + 1) * columns).map((plot, x, { length }) => {
         const [wide, high] = [part(width, length, x), part(height, rows, y)];
-        return framePanel(renderPlot(state, plot, wide - 2, high - 1, glyphs), wide, high, glyphs);
+        return framePanel(
+          renderPlot(state, { ...plot, least: plot.high ?? plot.least }, wide - 2, high - 1, glyphs),
+          wide,
+          high,
+          glyphs,
+        );
       }),
     ),
   ).flat();
 }
 
-/** Draws the plot of one metric: its title, a bar for each second, and the time axis. */
+/** Draws the plot of one metric: its title, a bar for each second, and the time axis if there is room. */
 export function renderPlot(state: State, plot: Plot, width: number, height: number, glyphs: Glyphs): readonly Row[] {
-  const cells = Math.max(1, width - LABEL_CELLS - 1);
+  const hasAxes = height >= SMALL_PLOT_ROWS;
+  const cells = Math.max(1, width - (hasAxes ? LABEL_CELLS : 1) - 1);
   const age = state.wall / 1_000 - (state.metrics.samples[0]?.second ?? Number.POSITIVE_INFINITY);
   const perSecond = Math.ceil(cells / (age < YOUNG_SECONDS ? YOUNG_SECONDS : MAX_SECONDS));
   const series = metricSeries(state.metrics, state.wall, Math.ceil(cells / perSecond), plot.pick);
@@ -115,9 +142,12 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
     const bottom = y === room - 1 ? '0' : '';
     const mark = y === 0 ? plot.text(top) : bottom;
     const body = known.length === 0 && y === room >> 1 ? dim(centre(plot.none ?? 'no data yet', cells, glyphs)) : null;
-    return [dim(`${mark.padStart(LABEL_CELLS - 1)} `), body ?? span(bars.join('').slice(-cells), plot.style ?? 'plot')];
+    return [
+      dim(hasAxes ? `${mark.padStart(LABEL_CELLS - 1)} ` : ' '),
+      body ?? span(bars.join('').slice(-cells), isHigh(plot, last) ? 'warn' : (plot.style ?? 'plot')),
+    ];
   });
-  return [panelTitle(title, width, glyphs, most), ...area, axisRow(state, cells, perSecond, glyphs)];
+  return [panelTitle(title, width, glyphs, most), ...area, ...(hasAxes ? [axisRow(state, cells, perSecond, glyphs)] : [])];
 }
 
 /** Draws the time axis under a plot, with marks for injected faults (`!`), healed faults (`+`) and elections. */

@@ -5,7 +5,7 @@ import { isSingleWidthText, padEndToWidth, sanitizeUntrustedText } from '../../b
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import type { Phase } from '../state/outage.ts';
+import { formatOutageLength, listOutages, type Phase } from '../state/phases.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { faultWord, termStyle } from './node-state.ts';
 
@@ -79,7 +79,7 @@ function runsOf<T>(
   return runs;
 }
 
-const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.isStopped);
+const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.reason !== null);
 
 function drawWrites(
   { writes, failures, end }: Timeline,
@@ -91,6 +91,10 @@ function drawWrites(
   // The present second has no figure yet.
   const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
   const outcomes = new Map(failures.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
+  const newest = Math.max(...writes.keys());
+  // A dot says that nothing was written, so a second that the console has missed stays blank.
+  const isMissed = ({ from, phases }: Column): boolean =>
+    phases.length === 0 || (from < newest * 1_000 && !writes.has(Math.floor(from / 1_000)));
   const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(rateOf));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
@@ -98,7 +102,7 @@ function drawWrites(
     if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).unsure, 'warn'];
     if (failure === 'refused' || isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
-    if (count === 0) return [y > 0 || column.phases.length === 0 ? ' ' : glyphs.dot, 'dim'];
+    if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
     return [glyphs.bars[clamp(Math.ceil((8 * height * count) / peak) - 8 * y, 0, 8)] ?? ' ', 'good'];
   };
   return Array.from({ length: height }, (_, row) =>
@@ -118,7 +122,7 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
     if (phase === undefined) return [blanks(length)];
     if (phase.leader === null)
-      return [span(firstFitting([' none', 'none'], length).padEnd(length), phase.isStopped ? 'bad' : 'dim')];
+      return [span(firstFitting([' none', 'none'], length).padEnd(length), phase.reason === null ? 'dim' : 'bad')];
     const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
     // A blank parts two leaders also without colours.
     const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
@@ -157,12 +161,10 @@ function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor:
     const seconds = Math.floor(end / 1_000) - Math.floor((start + x * COLUMN_MS) / 1_000);
     return seconds === 0 ? 'now' : `-${seconds} s`;
   };
-  const runs = runsOf(phases, (phase) => phase.isStopped);
-  const gaps = runs.flatMap(({ items: [{ at, isStopped }] }, i): readonly Label[] => {
-    const until = runs[i + 1]?.items[0].at;
+  const gaps = listOutages(phases).flatMap(({ from: at, to: until }): readonly Label[] => {
     // The header has the length of an outage that continues.
-    if (!isStopped || i === 0 || until === undefined || until < start || at >= start + columns.length * COLUMN_MS) return [];
-    const text = span(`no writes for ${Math.max(0.1, (until - at) / 1_000).toFixed(1)} s`, 'bad');
+    if (at === null || until === null || until < start || at >= start + columns.length * COLUMN_MS) return [];
+    const text = span(`no writes for ${formatOutageLength(at, until)}`, 'bad');
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });

@@ -3,6 +3,7 @@
 import { wrapMultilingualText } from '../../base/text/cell-width.ts';
 import type { LessonDrawing } from '../lesson/figure.ts';
 import type { Lesson } from '../lesson/lesson.ts';
+import { describeCall } from '../lesson/programs.ts';
 import type { LessonPage } from '../lesson/shown.ts';
 import { bilingual, type LessonLanguage } from '../lesson/text.ts';
 import { describeVerdict, LESSON_PANE_TEXTS } from '../lesson/wording.ts';
@@ -23,6 +24,7 @@ export class LessonPagePrinter {
   readonly #write: (lines: readonly string[]) => Promise<void>;
   #turn = '';
   #prompt = '';
+  #printedCalls = 0;
   #done: Promise<void> = Promise.resolve();
 
   constructor(write: (lines: readonly string[]) => Promise<void>) {
@@ -39,6 +41,13 @@ export class LessonPagePrinter {
     if (turn !== this.#turn) {
       this.#turn = turn;
       lines.push('', ...headOf(page));
+    }
+    if (!page.past) {
+      const calls = page.programs?.calls ?? [];
+      lines.push(
+        ...calls.slice(this.#printedCalls).flatMap((call) => describeCall(call, page.language).map((line) => `  ${line}`)),
+      );
+      this.#printedCalls = calls.length;
     }
     const prompt = `${turn} ${page.kind}`;
     if (page.kind !== 'busy' && prompt !== this.#prompt) {

@@ -62,9 +62,10 @@ export class LessonFacts {
     return this.#fill(`$${name}`);
   }
 
-  /** The newest executed command that starts with `words`; null if there is none, as after resuming a lesson. */
+  /** The newest executed command that equals `words`, or else starts with them. Null if there is none. */
   statement(words: string): ExecutedLessonStatement | null {
-    return this.#done.findLast(({ statement }) => statement.startsWith(words)) ?? null;
+    const exact = this.#done.findLast(({ statement }) => statement === words);
+    return exact ?? this.#done.findLast(({ statement }) => statement.startsWith(words)) ?? null;
   }
 
   /** What the command printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have happened`. */

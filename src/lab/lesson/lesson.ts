@@ -6,6 +6,7 @@
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import type { LessonFacts } from './facts.ts';
 import type { LessonDrawing } from './figure.ts';
+import type { LessonPrograms } from './programs.ts';
 import type { BilingualText } from './text.ts';
 
 export const LESSON_NAMES = [
@@ -34,6 +35,8 @@ export interface Lesson {
   readonly nodes: number;
   /** Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes. */
   readonly anySize?: true;
+  /** The lesson is about values, so its views show its keys first. */
+  readonly showsKeys?: true;
   readonly minutes: number;
   readonly parts: readonly LessonPart[];
 }
@@ -43,6 +46,8 @@ export interface LessonPart {
   readonly title: BilingualText;
   /** The node that must be the leader when this part of the lesson begins; null for any node. */
   readonly leader: string | null;
+  /** The first view draws these programs instead of the nodes. */
+  readonly programs?: LessonPrograms;
   readonly steps: readonly LessonStep[];
 }
 

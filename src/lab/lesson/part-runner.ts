@@ -86,7 +86,7 @@ export class LessonPartRunner {
       const statement = parseScenarioStatement(text);
       if (statement.type === 'say' || statement.type === 'cluster') throw new UsageError(`"${text}" cannot be used in a lesson`);
       const played = await this.#interpreter.play(statement);
-      this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
+      if (played.problem === null) this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;

@@ -16,6 +16,7 @@ import {
 } from './lesson.ts';
 import { LessonPageHistory } from './page-history.ts';
 import { LessonPartRunner, restoreClusterAfterLesson } from './part-runner.ts';
+import { type ShownPrograms, showPrograms } from './programs.ts';
 import { isLessonStarted, type LessonProgressState, type PredictionVerdict } from './progress.ts';
 import { EMPTY_LESSON_PAGE, type LessonPage, type LessonUserInput, type PageStatement } from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
@@ -102,9 +103,9 @@ export class LessonRun {
     if (part === undefined) return;
     this.#part = index;
     this.#step = first;
-    this.#turnPage({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
     this.#runner.close();
     this.#runner = new LessonPartRunner(this.#start.env, lesson);
+    this.#turnPage({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
     this.#hasBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
@@ -208,7 +209,7 @@ export class LessonRun {
       const statement = list[index];
       if (statement === undefined) return;
       list[index] = { ...statement, ...change };
-      this.#book.write({ statements: [...list], log: this.#runner.log });
+      this.#book.write({ statements: [...list], log: this.#runner.log, programs: this.#showPrograms() });
     };
     for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
@@ -335,8 +336,15 @@ export class LessonRun {
       of,
       text: this.#say(words),
       log: this.#runner.log,
+      showsKeys: lesson.showsKeys === true,
+      programs: this.#showPrograms(fields.kind === 'end' ? -1 : this.#part),
       ...fields,
     });
+  }
+
+  #showPrograms(part = this.#part): ShownPrograms | undefined {
+    const programs = this.#start.lesson.parts.at(part)?.programs;
+    return programs && showPrograms(programs, this.#runner.facts, this.#start.language);
   }
 
   #say(text: BilingualText): string {

@@ -2,6 +2,7 @@
 import type { LogRow } from '../../store/replica/status.ts';
 import type { LessonDrawing } from './figure.ts';
 import type { LessonConsoleView, LessonName } from './lesson.ts';
+import type { ShownPrograms } from './programs.ts';
 import type { LessonLanguage } from './text.ts';
 
 /** `ready`: Enter runs the commands. `busy`: the lesson runs or waits. `trouble`: a command or a wait failed. */
@@ -59,6 +60,8 @@ export interface LessonPage {
   /** True if the learner has turned back to this earlier page; Enter then leads forward again. */
   readonly past: boolean;
   readonly repeats: boolean;
+  readonly showsKeys?: boolean;
+  readonly programs?: ShownPrograms | undefined;
   readonly log?: LessonLog | null;
   /** What `raftkv-tui debug` opens for this lesson. Present if the console can close the lesson's cluster and open it. */
   readonly exercise?: string;

@@ -61,3 +61,23 @@ export function parseLoggedCommand(text: string): LoggedCommand {
   const [, key, from = null, to = ''] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
   return key === undefined ? { type: 'other' } : { type: 'cas', key, from, value: to };
 }
+
+interface LoggedWrite {
+  readonly text: string;
+  /** The value is as it was logged: in quotes, and perhaps cut. */
+  readonly put: { readonly key: string; readonly value: string } | null;
+}
+
+/** Splits the text of `describeBatch`, which may list only the first of its `count` writes. Any other command is one write. */
+export function listLoggedWrites(text: string): {
+  readonly count: number;
+  readonly writes: readonly [LoggedWrite, ...LoggedWrite[]];
+} {
+  const [, count = 1, list] = /^(\d+) writes: (.*)$/s.exec(text) ?? [];
+  const [first = text, ...others] = list?.split(/, (?=(?:put|delete|cas|if) )/) ?? [];
+  const parse = (write: string): LoggedWrite => {
+    const [, key, value = ''] = /^put (\S+) (["(].*?)(?: with lease \d+)?$/s.exec(write) ?? [];
+    return { text: write, put: key === undefined ? null : { key, value } };
+  };
+  return { count: Number(count), writes: [parse(first), ...others.map(parse)] };
+}

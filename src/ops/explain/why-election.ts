@@ -69,11 +69,14 @@ function explainCandidacy(context: ExplanationContext, candidacy: ClusterEventOf
       event.raft.term === candidacy.raft.term,
   );
   const reason = election !== undefined && isRaftEventOfType(election, 'election') ? election.raft.reason : candidacy.raft.reason;
+  const started = `${candidacy.node} started an election at ${formatClockTime(candidacy.time)}`;
+  // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
+  if (reason === 'asked to' && candidacy.raft.term === 1) return `${started}: the cluster was new, and had no leader yet.`;
   const cause =
     reason === 'nobody won the election'
       ? `it knew of no winner in term ${candidacy.raft.term - 1}`
       : formatElectionReason(reason, candidacy.node);
-  return `${candidacy.node} started an election at ${formatClockTime(candidacy.time)}${cause === '' ? '' : `: ${cause}`}.`;
+  return `${started}${cause === '' ? '' : `: ${cause}`}.`;
 }
 
 /** Uses the newest event about the previous leader from before the next candidate's election. */

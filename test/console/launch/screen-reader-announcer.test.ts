@@ -57,7 +57,7 @@ describe('the spoken console', () => {
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual([
-      expect.stringMatching(/^Outcome not as predicted: no leader within the predicted time \(kill n1\).*\.$/),
+      expect.stringMatching(/^Outcome not as predicted: no leader within the predicted time, writes stopped \(kill n1\).*\.$/),
     ]);
     vi.advanceTimersByTime(60_000);
     expect(said).toHaveLength(2);

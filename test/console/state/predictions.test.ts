@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import type { Message } from '../../../src/console/state/messages.ts';
-import { evaluatePrediction, formatOutcome } from '../../../src/console/state/outcome.ts';
+import { addMetricsSample, NO_METRICS } from '../../../src/console/state/metrics.ts';
+import { type ClusterHistory, evaluatePrediction, formatOutcome } from '../../../src/console/state/outcome.ts';
 import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } from '../../../src/console/state/predictions.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
@@ -34,10 +35,19 @@ function at(
       lastIndex: asLogIndex(commit + (leads ? waiting : 0)),
       peers: [],
     };
-    status = withNode(status, id, {}, { ...log, role: leads ? 'leader' : 'follower' });
+    status = withNode(
+      status,
+      id,
+      {},
+      { ...log, term: asTerm(leader === 'n1' || leader === null ? 1 : 2), role: leads ? 'leader' : 'follower' },
+    );
   }
   return status;
 }
+
+/** The leader reports that its oldest entry has waited this long. */
+const stalled = (status: ClusterStatus, commitWaitMs: number): ClusterStatus =>
+  withNode(status, status.leader ?? '', {}, { commitWaitMs });
 
 const won = (ms: number, node: string, inTerm = 2): ClusterEvent =>
   fakeEvent(ms + 10_000, `won term ${inTerm}`, {
@@ -50,9 +60,13 @@ const won = (ms: number, node: string, inTerm = 2): ClusterEvent =>
 /** Ten commits a second until the fault. */
 const BUSY: readonly Frame[] = Array.from({ length: 15 }, (_, i) => [(i - 15) * 100, at(100 + i)] as const);
 
-function play(frames: readonly Frame[]): { readonly trials: Predictions; readonly events: readonly ClusterEvent[] } {
+function play(frames: readonly Frame[]): { readonly trials: Predictions; readonly history: ClusterHistory } {
   const trials = frames.reduce((sofar, [ms, status]) => updatePredictions(sofar, status, FAKE_NOW + ms), NO_PREDICTIONS);
-  return { trials, events: frames.flatMap(([, , ...events]) => events) };
+  const { phases } = frames.reduce(
+    (sofar, [ms, status, ...events]) => addMetricsSample(sofar, status, FAKE_NOW + ms, events),
+    NO_METRICS,
+  );
+  return { trials, history: { phases, events: frames.flatMap(([, , ...events]) => events) } };
 }
 
 function judged(
@@ -60,10 +74,10 @@ function judged(
   ms: number,
   id = 1,
 ): ReturnType<typeof evaluatePrediction> & { readonly trial: Prediction } {
-  const { trials, events } = play(frames);
+  const { trials, history } = play(frames);
   const trial = trials.list.find(({ fault }) => fault.id === id);
   if (trial === undefined) throw new RangeError(`no trial of fault ${id}`);
-  return { ...evaluatePrediction(trial, events, FAKE_NOW + ms), trial };
+  return { ...evaluatePrediction(trial, history, FAKE_NOW + ms), trial };
 }
 
 const killed = [set('kill n1')];
@@ -80,22 +94,29 @@ describe('the forecast of a fault', () => {
     const { verdict, predicted, observed } = judged(KILL, 400);
     expect(verdict).toBe('kept');
     expect(predicted).toBe('n1 drops out, a new leader (n2 or n3) within 0.5 s, writes pause meanwhile');
-    expect(observed).toBe('n3 leads term 2 after 96 ms, no gap in commits');
+    expect(observed).toBe('n3 leads term 2 after 96 ms, writes paused for 0.1 s');
   });
 
   it('measures the longest gap in steady commits', () => {
-    const slow: readonly Frame[] = [...BUSY, [80, at(115, killed, null)], [480, at(116, killed, 'n3'), won(96, 'n3')]];
-    expect(judged(slow, 500).observed).toBe('n3 leads term 2 after 96 ms, longest gap in commits 400 ms');
+    const cut = [set('isolate n3')];
+    const frames: readonly Frame[] = [...BUSY, [80, at(115, cut)], [480, at(116, cut)]];
+    expect(judged(frames, 500).observed).toBe('no election, longest gap in commits 400 ms');
   });
 
   it('reports the length of a gap only after it has ended', () => {
-    const frames: readonly Frame[] = [...BUSY, [80, at(115, killed, null)], [200, at(117, killed, 'n3', 3), won(96, 'n3')]];
-    expect(judged(frames, 250).verdict).toBe('kept');
-    expect(judged(frames, 900).verdict).toBe('open');
-    expect(judged([...frames, [1_000, at(118, killed, 'n3')]], 1_050)).toMatchObject({
+    const cut = [set('isolate n3')];
+    const frames: readonly Frame[] = [...BUSY, [1_000, at(115, cut)], [1_500, at(117, cut, 'n1', 3)]];
+    expect(judged(frames, 2_600).verdict).toBe('open');
+    expect(judged([...frames, [3_000, at(118, cut)]], 3_050)).toMatchObject({
       verdict: 'kept',
-      observed: 'n3 leads term 2 after 96 ms, longest gap in commits 800 ms',
+      observed: 'no election, longest gap in commits 1.5 s',
     });
+  });
+
+  it('does not take a late report of earlier commits for writes during an outage', () => {
+    const both = [set('kill n1,n2')];
+    const frames: readonly Frame[] = [...BUSY, [80, at(115, both, null)], [1_500, at(118, both, null)]];
+    expect(judged(frames, 3_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.0 s' });
   });
 
   it('waits for the first commit of the new leader, and counts the whole election as a gap', () => {
@@ -103,7 +124,7 @@ describe('the forecast of a fault', () => {
     expect(judged(frames, 500).verdict).toBe('open');
     expect(judged([...frames, [550, at(116, killed, 'n3')]], 560)).toMatchObject({
       verdict: 'kept',
-      observed: 'n3 leads term 2 after 476 ms, longest gap in commits 476 ms',
+      observed: 'n3 leads term 2 after 476 ms, writes paused for 0.5 s',
     });
   });
 
@@ -118,36 +139,35 @@ describe('the forecast of a fault', () => {
     const before = { ...quiet(5, 'n1'), faults: [] };
     const frames: readonly Frame[] = [
       [-2_000, before],
-      [80, quiet(5, null)],
       [200, quiet(6, 'n3'), won(96, 'n3')],
     ];
     expect(judged(frames, 3_000).observed).toBe('n3 leads term 2 after 96 ms, no writes meanwhile');
   });
 
   it('stays open until there is evidence', () => {
-    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'no gap in commits' });
+    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'writes stopped for 0.1 s' });
   });
 
   it.each([
-    ['nobody is elected', [[3_000, at(115, killed, null)]], 'no leader within the predicted time'],
-    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], 'the election took longer'],
-    ['the one that was lost leads again', [[200, at(115, killed, 'n1'), won(90, 'n1')]], 'n1 was not expected to win'],
+    ['nobody is elected', [[3_000, at(115, killed, null)]], ['no leader within the predicted time', 'writes stopped']],
+    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], ['the election took longer']],
+    ['the one that was lost leads again', [[200, at(115, killed, 'n1'), won(90, 'n1')]], ['n1 was not expected to win']],
   ] as const)('is marked when %s', (_, more: readonly Frame[], wrong) => {
-    expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong: [wrong] });
+    expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong });
   });
 
   it('sees writes stop or continue as predicted', () => {
     const both = [set('kill n1,n2')];
-    const stopped: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3', 4)], [3_000, at(115, both, 'n3', 5)]];
+    const stopped: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3', 4)], [3_000, stalled(at(115, both, 'n3', 5), 2_900)]];
     expect(judged(stopped, 3_000)).toMatchObject({
       verdict: 'kept',
       predicted: 'no quorum: writes stop',
-      observed: 'no election, no commit for 2.9 s, entries are waiting',
+      observed: 'no election, writes stopped for 2.9 s',
     });
     const on: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3')], [1_500, at(118, both, 'n3')]];
     expect(judged(on, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['writes continued'] });
     const slow = [set('link n1 n2 --delay 80ms..120ms')];
-    const stuck: readonly Frame[] = [...BUSY, [80, at(115, slow, 'n1', 4)], [5_000, at(115, slow, 'n1', 4)]];
+    const stuck: readonly Frame[] = [...BUSY, [80, at(115, slow, 'n1', 4)], [5_000, stalled(at(115, slow, 'n1', 4), 4_900)]];
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
@@ -159,7 +179,10 @@ describe('the forecast of a fault', () => {
       [6_000, at(5, slow, 'n1', 1)],
     ];
     expect(judged(oneWrite, 6_100)).toMatchObject({ verdict: 'kept', wrong: [] });
-    expect(judged(oneWrite, 9_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
+    expect(judged([...oneWrite, [9_000, stalled(at(5, slow, 'n1', 1), 3_000)]], 9_000)).toMatchObject({
+      verdict: 'broken',
+      wrong: ['writes stopped'],
+    });
   });
 
   it('expects no election where the leader keeps its majority, and marks one', () => {
@@ -196,7 +219,7 @@ describe('the forecast of a fault', () => {
       [3_200, at(120, paused, 'n1')],
       [3_400, at(122, [], 'n1')],
     ];
-    expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, no commit for 2.9 s' });
+    expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.0 s' });
   });
 
   it('is not made for a fault whose start was not seen', () => {
@@ -216,10 +239,13 @@ describe('the forecast of a fault', () => {
   });
 
   it('gives the outcome at a past moment from the same prediction', () => {
-    const { trials, events } = play(KILL);
+    const { trials, history } = play(KILL);
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
-    expect(evaluatePrediction(trial, events, FAKE_NOW + 50)).toMatchObject({ verdict: 'open', observed: '' });
+    expect(evaluatePrediction(trial, history, FAKE_NOW + 50)).toMatchObject({
+      verdict: 'open',
+      observed: 'writes stopped for 0.1 s',
+    });
   });
 
   it('has the same outcome in a recording', () => {
@@ -227,14 +253,16 @@ describe('the forecast of a fault', () => {
     for (const [ms, status, ...events] of KILL) made.append(status, events, ms, FAKE_NOW + ms);
     let trials = NO_PREDICTIONS;
     const text = `${JSON.stringify({ raftkvRecording: 1, cluster: 'demo', saved: 0 })}\n${made.lines().join('\n')}\n`;
-    const read = parseClusterRecording(text, (status, time) => {
+    let metrics = NO_METRICS;
+    const read = parseClusterRecording(text, (status, time, added) => {
+      metrics = addMetricsSample(metrics, status, time, added);
       trials = updatePredictions(trials, status, time);
     });
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
-    expect(formatOutcome(trial, evaluatePrediction(trial, events, FAKE_NOW + 400))).toBe(
-      'as predicted: n3 leads term 2 after 96 ms, no gap in commits (kill n1)',
+    expect(formatOutcome(trial, evaluatePrediction(trial, { events, phases: metrics.phases }, FAKE_NOW + 400))).toBe(
+      'as predicted: n3 leads term 2 after 96 ms, writes paused for 0.1 s (kill n1)',
     );
   });
 });
@@ -264,13 +292,14 @@ describe('the console', () => {
     const { state, effects } = send(start, ...[...KILL, [900, at(130, killed, 'n3')] as const].map(data));
     const told = state.events.items.filter(({ kind }) => kind === 'note');
     expect(told).toEqual([
+      expect.objectContaining({ text: 'writes resume after 0.1 s' }),
       expect.objectContaining({
-        text: 'as predicted: n3 leads term 2 after 96 ms, no gap in commits (kill n1)',
+        text: 'as predicted: n3 leads term 2 after 96 ms, writes paused for 0.1 s (kill n1)',
         severity: 'info',
         fault: 1,
       }),
     ]);
-    expect(effects.filter(({ type }) => type === 'record')).toEqual([{ type: 'record', event: told[0] }]);
+    expect(effects.filter(({ type }) => type === 'record')).toEqual(told.map((event) => ({ type: 'record', event })));
   });
 
   it('keeps an outcome for the return to the present while the past is shown', () => {

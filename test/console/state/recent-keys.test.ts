@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { KvClient, type PutOrDeleteEvent } from '../../../src/client/kv-client.ts';
-import { loadRecentKeys, type RecentKeysRequest, recentKeys } from '../../../src/console/state/recent-keys.ts';
+import { loadRecentKeys, type RecentKeysRequest } from '../../../src/console/state/read-recent-keys.ts';
+import { recentKeys } from '../../../src/console/state/recent-keys.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
@@ -47,11 +48,15 @@ describe('the recent keys of a large store', () => {
     expect(replayed).toEqual([64, 1]);
   });
 
-  it('drop what may have changed in skipped revisions', async () => {
+  it('read again what may have changed in skipped revisions', async () => {
     const { put, load } = largeStore();
     const { rows } = await load();
-    for (const key of ['k1', ...Array.from({ length: 100 }, () => 'hot')]) put(key);
-    expect(first(await load({ known: { revision: 500, rows } }))).toEqual(['hot']);
+    for (const key of ['k3', ...Array.from({ length: 100 }, () => 'hot')]) put(key);
+    expect(first(await load({ known: { revision: 500, rows } }))).toEqual(['hot', 'k3', 'k1']);
+  });
+
+  it('include a key that the user has just written, however many others have changed since', async () => {
+    expect((await largeStore().load({ pinned: ['k400'] })).rows.at(-1)?.key).toBe('k400');
   });
 
   it('end at a past moment', async () => {
@@ -59,8 +64,8 @@ describe('the recent keys of a large store', () => {
   });
 
   it('use what a compaction has left, and say so if that is nothing', async () => {
-    expect(first(await largeStore(498).load())).toEqual(['k1', 'k2']);
-    expect(await largeStore(500).load()).toMatchObject({ isSample: true, problem: null, rows: { length: 40 } });
+    expect(first(await largeStore(498).load())).toEqual(['k1', 'k2', 'k10']);
+    expect(await largeStore(500).load()).toMatchObject({ isSample: true, problem: null, rows: { length: 64 } });
   });
 });
 
@@ -78,7 +83,7 @@ it('follows the store on the overview at 80x24, and reads nothing while the stor
   expect(await tell(0)).toMatch(/t {2}start traffic.*\n│ +f {2}inject a fault.*\n│ +: {2}type: put/);
   session.store.put({ key: 'a', value: 'older' });
   session.store.put({ key: 'b', value: 'newer' });
-  expect(await tell(1_000)).toMatch(/b +newer +rev 2.*\n│ a +older +rev 1/);
+  expect(await tell(1_000)).toMatch(/b +newer +rev 2.*\n│◆a +older +rev 1/);
   const calls: string[] = [];
   session.onCall = (method) => void calls.push(method);
   await tell(9_000);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { asMillis, asNodeId } from '../../../src/base/brand.ts';
 import { findClickTarget, plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { groupNodes } from '../../../src/console/state/node-groups.ts';
@@ -24,6 +24,15 @@ const groupsOf = (status: ClusterStatus): readonly string[] =>
 describe('the groups of nodes', () => {
   it('are the sides of a partition', () => {
     expect(groupsOf(withFaults('partition n1,n4 / n2,n3,n5'))).toEqual(['n1,n4', 'n2,n3,n5 quorum']);
+  });
+
+  it('leave a restarted node time to connect', () => {
+    const unconnected = (uptimeMs: number): ClusterStatus =>
+      fakeClusterStatus(3).nodes.reduce((cluster, { id, status }) => {
+        const links = status?.links.map((link) => ({ ...link, connected: id !== 'n3' && link.peer !== 'n3' })) ?? [];
+        return withNode(cluster, id, {}, { links, ...(id === 'n3' && { uptimeMs: asMillis(uptimeMs) }) });
+      }, fakeClusterStatus(3));
+    expect([800, 9_000].map(unconnected).map(groupsOf)).toEqual([['n1,n2,n3 quorum'], ['n1,n2 quorum', 'n3']]);
   });
 
   it('are not joined by a node that is down, which does not count for the quorum', () => {

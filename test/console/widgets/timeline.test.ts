@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
-import { asNodeId, asTerm } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
-import { addPhase, type Phase, stoppedSince, whyWritesStop } from '../../../src/console/state/outage.ts';
+import { whyWritesStop } from '../../../src/console/state/outage.ts';
+import { addPhase, findOpenOutage, listOutages, type Phase } from '../../../src/console/state/phases.ts';
 import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
-import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeEvent, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
 const healthy = fakeClusterStatus(3);
 const killed = { ...withNode(healthy, 'n1', { state: 'down' }), leader: null, faults: [fakeFault(1, 'kill n1')] };
@@ -38,8 +39,8 @@ it('carries the cursor of time travel, and scrolls back to it', () => {
 });
 
 it('knows since when writes are stopped', () => {
-  expect([10_000, 31_000, 40_000].map((at) => stoppedSince(phases, at))).toEqual([null, 30_200, null]);
-  expect(stoppedSince(addPhase([], killed, 0), 1_000)).toBeNull();
+  expect([10_000, 31_000, 40_000].map((at) => findOpenOutage(phases, at)?.from)).toEqual([undefined, 30_200, undefined]);
+  expect(findOpenOutage(addPhase([], killed, 0), 1_000)?.from).toBeNull();
 });
 
 it('says why writes stop, and nothing while the leader may be a node that has not answered', () => {
@@ -56,5 +57,29 @@ it('says why writes stop, and nothing while the leader may be a node that has no
 
 it('dates a phase back to the fault that began it', () => {
   const faults = [fakeFault(1, 'isolate n1', { since: 9_600 })];
-  expect(addPhase(addPhase([], healthy, 0), { ...healthy, faults }, 10_000).at(-1)).toMatchObject({ at: 9_600, isStopped: true });
+  expect(addPhase(addPhase([], healthy, 0), { ...healthy, faults }, 10_000).at(-1)).toMatchObject({
+    at: 9_600,
+    reason: expect.stringContaining('n1 leads'),
+  });
+});
+
+it('knows of an outage that fell between two statuses, but invents none for a transfer', () => {
+  const raft = { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId('n2'), reason: '' } as const;
+  const evidence = { events: [fakeEvent(1, 'won term 2', { time: 6_200, raft })], previousAt: 5_000 };
+  const outagesOf = (status: typeof healthy) => listOutages(addPhase(addPhase([], healthy, 0), status, 9_000, evidence));
+  const late = { ...elected, faults: [fakeFault(1, 'kill n1', { since: 5_400 })] };
+  expect(outagesOf(late)).toMatchObject([{ from: 5_400, to: 6_200 }]);
+  expect(outagesOf(withNode(late, 'n1', { state: 'up' }, { role: 'follower' }))).toEqual([]);
+});
+
+it("counts the wait for a new leader's first commit as part of the outage", () => {
+  const log = { lastTerm: asTerm(2), lastIndex: asLogIndex(2), tail: { first: asLogIndex(1), terms: [1, 2].map(asTerm) } };
+  const reasonAt = (commit: number) => whyWritesStop(withNode(elected, 'n2', {}, { ...log, commitIndex: asLogIndex(commit) }));
+  expect([reasonAt(1), reasonAt(2)]).toEqual(['the new leader n2 has not committed yet', null]);
+});
+
+it('does not draw seconds that the console has missed as idle', () => {
+  const some = new Map([0, 1, 8, 9].map((second) => [second, 0]));
+  const [row = []] = drawTimeline({ phases, writes: some, failures: [], end: 9_999, cursor: null }, 29, 4, UTF8_GLYPHS);
+  expect(plainText(row)).toBe(` writes ····${' '.repeat(12)}····`);
 });

@@ -101,6 +101,11 @@ describe('why leader', () => {
     expect(ask('leader', status, followed)).toContain('n3 led term 7 before.');
   });
 
+  it('explains the first election by the new cluster', () => {
+    const events = [stood(60, 'n1', 1, true, 'asked to'), stood(50, 'n1', 1, false, 'encouraged by n3')];
+    expect(ask('leader', fakeClusterStatus(3), [...events, role(10, 'n1', 'leader', 1, 'n1')])).toContain('the cluster was new');
+  });
+
   it('says which term had no winner', () => {
     const events = [stood(60, 'n1', 8, true, 'nobody won the election'), stood(50, 'n1', 8, false, 'encouraged by n3')];
     const text = ask('leader', fakeClusterStatus(5, [5, 8], 2), [...events, role(10, 'n1', 'leader', 8, 'n1')]);

@@ -22,7 +22,7 @@ import { loadLogs, newestRanges } from '../../state/logs.ts';
 import { groupNodes } from '../../state/node-groups.ts';
 import type { List, View } from '../../state/pane.ts';
 import { isUnderSteadyLoad } from '../../state/rate.ts';
-import { recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
+import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
 import { renderClusterOverview } from './overview.ts';
@@ -72,5 +72,12 @@ export const clusterView: View = {
   render: renderClusterOverview,
   // The keys and entries follow the cluster, not each key press.
   load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
+  update: (state, message) =>
+    message.type === 'finished'
+      ? markKeys(
+          state,
+          (message.result.written ?? []).flatMap(({ keys }) => keys.map(({ key }) => key)),
+        )
+      : state,
   dueInMs: (state) => (isUnderSteadyLoad(state) ? null : recentKeysDueInMs(state)),
 };

@@ -1,5 +1,5 @@
 /** Draws the first view: the nodes, their logs, the timeline, plots, and keys beside events. */
-import { clamp } from '../../../base/numbers.ts';
+import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
@@ -8,34 +8,33 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { normalLagOf } from '../../state/rate.ts';
-import { recentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
 import {
-  countRecentEvents,
   drawEventsPanel,
   drawTimePanel,
   SHORT_TIMELINE_ROWS,
   TIMELINE_ROWS,
+  USUAL_LIST_ROWS,
 } from '../../widgets/history-panels.ts';
-import { countKeyRows, renderRecentKeys } from '../../widgets/keys-panel.ts';
+import { drawKeysPanel, drawLessonKeys, measureKeysPanel, planKeysPanel } from '../../widgets/keys-panel.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { findLogFold, type LogFold } from '../../widgets/log-fold.ts';
 import { drawFoldedLogs, drawLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
-import { drawPlotPanels, MIN_PLOT_ROWS } from '../../widgets/plots.ts';
+import { drawPlotPanels, measurePlots } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
+import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
 
 type Rows = readonly Row[];
 
 /** From this width on, the keys have room beside the events. */
 const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
-const MIN_LIST_ROWS = 6;
-/** More events would leave the keys beside them mostly empty. */
-const MAX_EVENTS = 6;
+const MIN_PANEL_ROWS = 3;
+const MIN_EVENTS_CELLS = 36;
 /** A frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
 
@@ -50,13 +49,14 @@ interface Heights {
 }
 
 export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  if (state.lesson?.shown.showsKeys) return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
   const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
   const area = { width: width - side, height };
   const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
   const { cards, findings, problems, logs, time, rest } = shareRows(state, area, fold, glyphs);
   const upper = [...drawCards(state, { ...area, height: cards }, glyphs), ...framePanel(problems, area.width, findings, glyphs)];
   const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs);
-  const lower = drawLowerPanels(state, { width, height: rest }, height, glyphs);
+  const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
     return [...upper, ...joinFrames([logPanel, drawTimePanel(state, { width, height: time + 2 }, glyphs), lower], glyphs)];
@@ -66,6 +66,25 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   const details = node === undefined ? [] : renderNodeDetails(state, node, side - 2, glyphs);
   const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
   return [...beside([left, framePanel(details, side, main.length, glyphs)]), ...lower];
+}
+
+/** The subject of the lesson comes first: the programs or the nodes, and right below them the keys. */
+function drawLessonOverview(state: State, { programs, language }: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
+  const { least, most } = measureNodes(state.status, width);
+  const top =
+    programs === undefined
+      ? drawCards(state, { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) }, glyphs)
+      : drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs);
+  const upper = [...top, ...drawLessonKeys(state, { width, height: height - top.length }, glyphs)];
+  const fold = findLogFold(state);
+  const wanted = fold === null ? state.status.nodes.length + 3 : FOLDED_ROWS;
+  const logs = height - upper.length >= wanted + MIN_PANEL_ROWS ? wanted : 0;
+  const events = height - upper.length - logs;
+  return [
+    ...upper,
+    ...drawLogPanel(state, fold, { width, height: logs }, glyphs),
+    ...drawEventsPanel(state, { width, height: events < MIN_PANEL_ROWS ? 0 : events }, glyphs),
+  ];
 }
 
 function shareRows(state: State, { width, height }: Area, fold: LogFold | null, glyphs: Glyphs): Heights {
@@ -79,7 +98,9 @@ function shareRows(state: State, { width, height }: Area, fold: LogFold | null, 
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
   const entries = fold === null ? open : fixed(FOLDED_ROWS);
-  const timeline = isTall ? fixed(TIMELINE_ROWS) : { least: 2, most: SHORT_TIMELINE_ROWS };
+  const timeline = isTall
+    ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? 3 : 0))
+    : { least: 2, most: SHORT_TIMELINE_ROWS };
   const [cards = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(nodes.least, height), most: isTall ? nodes.most : nodes.least },
     fixed(problems.length && problems.length + 1),
@@ -107,20 +128,24 @@ function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Are
   return framePanel([panelTitle('LOG', inner.width, glyphs, remark.length > 0 ? remark : usual), ...rows], width, height, glyphs);
 }
 
-/** The lists get the rows that they can fill, and the plots the rest. So the lists stay in place when the logs fold. */
-function drawLowerPanels(state: State, { width, height }: Area, viewHeight: number, glyphs: Glyphs): Rows {
+function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   if (height === 0) return [];
-  const needed = Math.max(Math.min(MAX_EVENTS, countRecentEvents(state)), countKeyRows(recentKeys.get(state).rows)) + 2;
-  const lists = clamp(needed, MIN_LIST_ROWS, Math.max(MIN_LIST_ROWS, Math.floor(viewHeight / 4) - 1));
-  const plots = height - lists >= MIN_PLOT_ROWS && state.debug === null && state.lesson === null ? height - lists : 0;
-  return [...drawPlotPanels(state, { width, height: plots }, glyphs), ...drawLists(state, width, height - plots, glyphs)];
+  const plots = state.debug === null && state.lesson === null ? measurePlots(state, height - USUAL_LIST_ROWS) : 0;
+  return [
+    ...drawPlotPanels(state, { width, height: plots }, glyphs),
+    ...drawLists(state, { width, height: height - plots }, glyphs),
+  ];
 }
 
-function drawLists(state: State, width: number, height: number, glyphs: Glyphs): Rows {
-  const share = width >= 110 ? 1 / 3 : 0.4;
-  const keys = width < SPLIT_FROM || state.lesson !== null ? 0 : Math.floor(width * share);
-  const events = drawEventsPanel(state, { width: width - keys, height }, glyphs);
-  return keys === 0
-    ? events
-    : beside([framePanel(renderRecentKeys(state, keys - 2, height - 1, glyphs), keys, height, glyphs), events]);
+/** The keys get more room while they have several columns of values. If need be, they take that of the events. */
+function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const panel = planKeysPanel(state, height);
+  const isSplit = panel.sides.length > 0;
+  if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) return drawEventsPanel(state, { width, height }, glyphs);
+  const keys = Math.max(Math.floor(width * 0.4), isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : 0);
+  if (width - keys < MIN_EVENTS_CELLS) return drawKeysPanel(state, panel, { width, height }, glyphs);
+  return beside([
+    drawKeysPanel(state, panel, { width: keys, height }, glyphs),
+    drawEventsPanel(state, { width: width - keys, height }, glyphs),
+  ]);
 }

@@ -174,7 +174,7 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
   return [
     ...(voters.length >= 3
-      ? [actionChoice('m', 'minority', `partition ${minority.join(',')} / ${majority.join(',')}`, split)]
+      ? [actionChoice('m', 'partition', `partition ${minority.join(',')} / ${majority.join(',')}`, split)]
       : []),
     ...(all.length >= 3 ? [layout('b', 'bridge', `bridge ${node}`)] : []),
     ...(all.length >= 4 ? [layout('n', 'ring', 'ring')] : []),

@@ -12,6 +12,7 @@ import { nodeList, wordFilter } from '../../state/filter.ts';
 import { loadLogs, newestRanges } from '../../state/logs.ts';
 import { type Binding, type HelpEntry, type Hint, type List, show, type View } from '../../state/pane.ts';
 import { isUnderSteadyLoad } from '../../state/rate.ts';
+import { recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
 import { cursorOf, hasMessageFocus, listTraceLines, selectedLine, traceView } from './lines.ts';
@@ -159,8 +160,12 @@ export const messagesView: View = {
   render: renderTraceView,
   shows: () => 'logs',
   // The debugger supplies all entries, and under load the logs show no commands.
-  load: (state, hasNewData) =>
-    hasNewData && state.debug === null ? loadLogs(state, isUnderSteadyLoad(state) ? [] : newestRanges(state), true) : state,
+  load: (state, hasNewData) => {
+    if (!hasNewData || state.debug !== null) return state;
+    const withKeys = state.lesson?.shown.showsKeys ? requestRecentKeys(state) : state;
+    return loadLogs(withKeys, isUnderSteadyLoad(state) ? [] : newestRanges(state), true);
+  },
+  dueInMs: (state) => (state.lesson?.shown.showsKeys ? recentKeysDueInMs(state) : null),
   feed: startTraceFeed,
   update: (state, message) => (message.type === 'trace' ? traceView.set(state, { trace: message.trace }) : state),
   help: ({ debug, view }) => {

@@ -14,6 +14,7 @@ import { groupNodes } from '../../state/node-groups.ts';
 import type { State } from '../../state/state.ts';
 import { beside, drawBox, firstFitting } from '../../widgets/box.ts';
 import { drawHistoryPanels, TIMELINE_ROWS } from '../../widgets/history-panels.ts';
+import { drawLessonKeys } from '../../widgets/keys-panel.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { layOutLogs } from '../../widgets/log-panel.ts';
 import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
@@ -36,7 +37,8 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   const { most } = measureNodes(status, width);
   const cards = height >= CARDS_HEIGHT && most + status.nodes.length < height / 2 ? drawNodes(scene, width, most) : [];
   const least = debug === null && state.lesson === null ? LEAST_HEIGHT : 2;
-  const top = [...cards, ...drawLogBox(state, { width, height: height - cards.length - least }, cards.length > 0, glyphs)];
+  const nodes = [...cards, ...drawLogBox(state, { width, height: height - cards.length - least }, cards.length > 0, glyphs)];
+  const top = [...nodes, ...drawLessonKeys(state, { width, height: height - nodes.length }, glyphs)];
   const problem = describeProblems(state);
   const warning = problem === null ? [] : paragraph(problem, width, 'warn', glyphs).slice(0, 2);
   const explanation = paragraph(explain(state, hasMessageFocus(state) ? lines[cursor] : past.at(-1)), width, 'plain', glyphs);
@@ -58,7 +60,10 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
     ...filterRemark(filterOf(state, 'messages')),
     ...(omitted === 0 ? [] : [span(`sampled: ${formatWithCommas(omitted)} left out`, 'warn')]),
   ];
-  const diagram = drawDiagram(state, past, hasMessageFocus(state) ? cursor : past.length, { ...area, note }, glyphs);
+  const diagram =
+    area.height < 3 && state.lesson !== null
+      ? []
+      : drawDiagram(state, past, hasMessageFocus(state) ? cursor : past.length, { ...area, note }, glyphs);
   const boxes = debug === null ? diagram : beside([diagram, drawNext(state, lines, { ...area, width: next }, glyphs)]);
   return [...top, ...warning, ...boxes, ...why, ...history];
 }

@@ -8,7 +8,7 @@ const TWO_SIDES: LessonPart = {
   steps: [
     {
       type: 'explain',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'CAP names three properties. Consistency: the store behaves like a single copy. Availability: every running node answers every request. Partition tolerance: the store copes with lost messages. Networks do fail, so during a partition a store must give up one of the first two.',
         'CAP 是三个愿望。一致性（C）：读写的效果就像只有一份数据（线性一致）。可用性（A）：每个存活的节点都会答复每个请求。分区容错（P）：消息丢失时仍能运行。网络总会出故障，所以真正的取舍在前两者之间，而且只在网络断开的那段时间里。',
@@ -26,7 +26,7 @@ const TWO_SIDES: LessonPart = {
     {
       type: 'ask',
       id: 'minority',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'A client can reach only n4, and asks it to write x=2. What does n4 do?',
         '一个客户端只能连上 n4，请求写入 x=2。n4 会怎么做？',
@@ -61,7 +61,7 @@ const TWO_SIDES: LessonPart = {
     {
       type: 'ask',
       id: 'majority',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'Another client can reach n1, n2 and n3, and writes x=3. What happens?',
         '另一个客户端能连上 n1、n2、n3，并写入 x=3。会怎样？',
@@ -88,7 +88,7 @@ const TWO_SIDES: LessonPart = {
     {
       type: 'ask',
       id: 'stale',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'A third client sends n4 a stale read, which accepts an old value. What happens?',
         '第三个客户端向 n4 发出陈旧读，即接受旧值。会怎样？',
@@ -185,7 +185,7 @@ const NO_MAJORITY: LessonPart = {
     {
       type: 'ask',
       id: 'nobody',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'Now we split the nodes into three groups: n1 with n2, n3 with n4, and n5 alone. All five keep running. Which group accepts writes?',
         '这一次五个节点分成三组：n1 和 n2、n3 和 n4、n5 单独一组。五个进程都在运行。谁能接受写入？',
@@ -264,7 +264,7 @@ const NO_MAJORITY: LessonPart = {
     {
       type: 'compare',
       of: 'recovers',
-      scene: 'events',
+      scene: 'overview',
       text: bilingual('How long it took', '用了多久'),
       outcome: (facts) => {
         const healed = facts.statement('heal');
@@ -294,6 +294,7 @@ export const CAP_LESSON: Lesson = {
     '分区期间只有拥有多数派的一侧接受写入；另一侧宁可拒绝，也不给出错误的答案。',
   ),
   nodes: 5,
+  showsKeys: true,
   minutes: 7,
   parts: [TWO_SIDES, NO_MAJORITY],
 };

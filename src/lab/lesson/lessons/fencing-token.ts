@@ -1,16 +1,55 @@
 import type { Lesson, LessonPart } from '../lesson.ts';
-import { bilingual } from '../text.ts';
+import type { PlannedCall } from '../programs.ts';
+import { bilingual, sameInBothLanguages } from '../text.ts';
 
 const READ_FILE = 'get lesson:file';
 const LATE_WRITE = "txn 'version(lesson:token) = 1' then 'put lesson:file ann'";
+const FENCED_WRITE = "txn 'version(lesson:token) = 2' then 'put lesson:file bob'";
+/** The lock gets its lease only in the step that waits for it, so that nothing expires while the learner reads. */
+const START_LEASE = 'put lesson:lock ann --ttl 1s';
+const AWAIT_EXPIRY = 'wait until lesson:lock is absent on all';
+
+const EXPIRY: PlannedCall = {
+  statement: AWAIT_EXPIRY,
+  program: null,
+  success: bilingual("ann's lease expires", 'ann 的租约到期'),
+};
+
+const takeLock = (program: string, token?: number): PlannedCall => ({
+  statement: token === undefined ? `put lesson:lock ${program}` : `put lesson:token ${token}`,
+  program,
+  call: bilingual('take the lock', '取得锁'),
+  success:
+    token === undefined
+      ? sameInBothLanguages(`lock=${program}`)
+      : bilingual(`lock=${program}, token ${token}`, `lock=${program}，令牌 ${token}`),
+});
+
+const writeFile = (program: string, statement: string, token?: number): PlannedCall => ({
+  statement,
+  program,
+  call:
+    token === undefined ? bilingual('write the file', '写文件') : bilingual(`write with token ${token}`, `带令牌 ${token} 写入`),
+  success: sameInBothLanguages(`file=${program}`),
+});
 
 const LOCK_ALONE: LessonPart = {
   title: bilingual('A lock that expires', '会过期的锁'),
   leader: null,
+  programs: {
+    names: ['ann', 'bob'],
+    calls: [
+      { ...takeLock('ann'), pauses: true },
+      EXPIRY,
+      takeLock('bob'),
+      writeFile('bob', 'put lesson:file bob'),
+      writeFile('ann', 'put lesson:file ann'),
+    ],
+  },
   steps: [
     {
       type: 'explain',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
         'A lock is a key that only one program can create. The key has a lease, which its holder keeps renewing. If the holder crashes, the lease expires and the lock is free again. Two programs, ann and bob, use such a lock to take turns writing a file, which is the key lesson:file.',
         '锁就是一个只有一个程序能创建的键。这个键带有租约：持有者不断续约；持有者一旦死掉，键会自动消失，锁又空出来。ann 和 bob 都要写 lesson:file，而且只在持有锁时才写。',
@@ -18,17 +57,17 @@ const LOCK_ALONE: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
-        'ann takes the lock, with a lease of one second. Then she is paused, say by a long garbage collection, so she cannot renew the lease.',
-        'ann 取得锁，租约一秒。随后她的程序暂停了，比如在做垃圾回收，没法续约。',
+        'ann takes the lock. Then she is paused, say by a long garbage collection, so she cannot renew her lease. In this lesson, the lease does not run while you read.',
+        'ann 取得锁。随后她的程序暂停了，比如在做垃圾回收，没法续约。在本课中，你阅读时租约不计时。',
       ),
-      statements: ['put lesson:file draft', 'put lesson:lock ann --ttl 1s'],
+      statements: ['put lesson:file draft', 'put lesson:lock ann'],
     },
     {
       type: 'ask',
       id: 'paused',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
         'While ann is paused, her lease expires. bob takes the lock and writes the file. Then ann wakes up and finishes her write. What does the file contain?',
         'ann 暂停期间，她的租约到期。bob 取得锁并写了文件。然后 ann 从停下的地方继续，也写了文件。文件里是什么？',
@@ -54,23 +93,17 @@ const LOCK_ALONE: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
-        "Once the lease has expired, bob writes, and then ann's late write arrives.",
-        'ann 的租约到期后，bob 写入，ann 迟到的写入随后到达。',
+        "Now we let the lease expire, which takes a second. Then bob writes, and ann's late write arrives.",
+        '现在让 ann 的租约到期，这需要一秒。然后 bob 写入，ann 迟到的写入随后到达。',
       ),
-      statements: [
-        'wait until lesson:lock is absent on all',
-        'put lesson:lock bob --ttl 1m',
-        'put lesson:file bob',
-        'put lesson:file ann',
-        READ_FILE,
-      ],
+      statements: [START_LEASE, AWAIT_EXPIRY, 'put lesson:lock bob', 'put lesson:file bob', 'put lesson:file ann', READ_FILE],
     },
     {
       type: 'compare',
       of: 'paused',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual('The file', '文件里的内容'),
       outcome: (facts) => {
         const answer = facts.answer(READ_FILE);
@@ -90,10 +123,20 @@ const LOCK_ALONE: LessonPart = {
 const WITH_TOKEN: LessonPart = {
   title: bilingual('The fencing token', '防护令牌'),
   leader: null,
+  programs: {
+    names: ['ann', 'bob'],
+    calls: [
+      { ...takeLock('ann', 1), pauses: true },
+      EXPIRY,
+      takeLock('bob', 2),
+      writeFile('bob', FENCED_WRITE, 2),
+      writeFile('ann', LATE_WRITE, 1),
+    ],
+  },
   steps: [
     {
       type: 'explain',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
         'So the write itself must be checked. With the lock, each holder gets a number that is higher than all earlier ones: a fencing token. Here it is the version of the key lesson:token. Every write carries its token, and the store checks the token and writes in one step.',
         '所以文件自己必须能分清新旧持有者。每个持有者随锁得到一个数字，比以前的都大：这就是防护令牌（fencing token）。在这里它是 lesson:token 的版本号，每个新持有者写它一次。每次写文件都带上自己的令牌，由存储在同一步里比较并写入。',
@@ -101,20 +144,14 @@ const WITH_TOKEN: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual('ann takes the lock and gets token 1. Then she is paused again.', 'ann 取得锁，得到令牌 1，然后又暂停了。'),
-      statements: [
-        'del lesson:lock',
-        'del lesson:token',
-        'put lesson:file draft',
-        'put lesson:lock ann --ttl 1s',
-        'put lesson:token ann',
-      ],
+      statements: ['del lesson:lock', 'del lesson:token', 'put lesson:file draft', 'put lesson:lock ann', 'put lesson:token 1'],
     },
     {
       type: 'ask',
       id: 'token',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual(
         'Her lease expires. bob takes the lock, gets token 2 and writes the file. Then ann wakes up and writes with token 1. What happens to her write?',
         '她的租约到期。bob 取得锁，得到令牌 2，并写了文件。然后 ann 继续运行，带着令牌 1 写入。她得到什么答复？',
@@ -148,21 +185,17 @@ const WITH_TOKEN: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'keys',
-      text: bilingual('bob writes with token 2, then ann with token 1.', 'bob 带令牌 2 写入，然后 ann 带令牌 1 写入。'),
-      statements: [
-        'wait until lesson:lock is absent on all',
-        'put lesson:lock bob --ttl 1m',
-        'put lesson:token bob',
-        "txn 'version(lesson:token) = 2' then 'put lesson:file bob'",
-        LATE_WRITE,
-        READ_FILE,
-      ],
+      scene: 'overview',
+      text: bilingual(
+        'We let the lease expire. bob writes with token 2, then ann with token 1.',
+        '让租约到期。bob 带令牌 2 写入，然后 ann 带令牌 1 写入。',
+      ),
+      statements: [START_LEASE, AWAIT_EXPIRY, 'put lesson:lock bob', 'put lesson:token 2', FENCED_WRITE, LATE_WRITE, READ_FILE],
     },
     {
       type: 'compare',
       of: 'token',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual('What ann was told', 'ann 得到的答复'),
       outcome: (facts) => {
         const answer = facts.answer(LATE_WRITE);
@@ -190,6 +223,7 @@ export const FENCING_TOKEN_LESSON: Lesson = {
     '锁拦不住暂停过的持有者；拒绝旧令牌的资源才拦得住。',
   ),
   nodes: 3,
+  showsKeys: true,
   minutes: 5,
   parts: [LOCK_ALONE, WITH_TOKEN],
 };

@@ -23,7 +23,7 @@ const WRONG_SIDE: LessonPart = {
     {
       type: 'ask',
       id: 'told',
-      scene: 'links',
+      scene: 'log',
       text: bilingual(
         'Next we cut n1 and n2 off from n3, n4 and n5. Before n1 notices, a client asks it to write x=2. What answer will the client get?',
         '接下来把 n1、n2 与 n3、n4、n5 隔开。在 n1 察觉之前，一个客户端请求它写入 x=2。客户端会得到什么答复？',
@@ -55,20 +55,15 @@ const WRONG_SIDE: LessonPart = {
         },
       ],
     },
-    {
-      type: 'do',
-      scene: 'log',
-      text: bilingual(
-        'We split the network and send x=2 to n1. The entry reaches n2, and the client keeps waiting.',
-        '切开网络，把 x=2 发给 n1。条目到达 n2，客户端还在等待。',
-      ),
-      statements: ['partition n1,n2 / n3,n4,n5', 'begin lost: at n1 put lesson:x 2', 'wait until n2 has 2 entries'],
-    },
+    // Both questions come before the partition, since its timers would expire while the learner reads.
     {
       type: 'ask',
       id: 'others',
       scene: 'log',
-      text: bilingual('n3, n4 and n5 no longer hear n1. What will they do?', 'n3、n4、n5 已经听不到 n1。它们会怎么做？'),
+      text: bilingual(
+        'After the cut, n3, n4 and n5 will no longer hear n1. What will they do?',
+        '隔开之后，n3、n4、n5 将听不到 n1。它们会怎么做？',
+      ),
       choices: [
         {
           id: 'elect',
@@ -95,6 +90,15 @@ const WRONG_SIDE: LessonPart = {
           ),
         },
       ],
+    },
+    {
+      type: 'do',
+      scene: 'log',
+      text: bilingual(
+        'We split the network and send x=2 to n1. The entry reaches n2, and the client keeps waiting.',
+        '切开网络，把 x=2 发给 n1。条目到达 n2，客户端还在等待。',
+      ),
+      statements: ['partition n1,n2 / n3,n4,n5', 'begin lost: at n1 put lesson:x 2', 'wait until n2 has 2 entries'],
     },
     {
       type: 'observe',
@@ -227,6 +231,7 @@ export const MINORITY_WRITE_LESSON: Lesson = {
   ),
   nodes: 5,
   debug: 'try-log-repair',
+  showsKeys: true,
   minutes: 6,
   parts: [WRONG_SIDE],
 };

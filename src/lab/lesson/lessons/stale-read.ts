@@ -16,14 +16,14 @@ const CUT_OFF: LessonPart = {
     },
     {
       type: 'do',
-      scene: 'keys',
+      scene: 'overview',
       text: bilingual('First we write x=old.', '先写入 x=old。'),
       statements: ['put lesson:x old', 'wait until all agree'],
     },
     {
       type: 'ask',
       id: 'linear',
-      scene: 'links',
+      scene: 'overview',
       text: bilingual(
         'Next we cut n1 off. The others elect a new leader and write x=new. A client that can still reach n1 reads x there. What does it get?',
         '接下来隔离 n1。其余节点选出新的领导者，并写入 x=new。一个仍能连上 n1 的客户端向它读取 x，会得到什么？',
@@ -209,6 +209,7 @@ export const STALE_READ_LESSON: Lesson = {
     '领导者可能已被取代而不自知，所以线性一致的读取需要多数派确认。',
   ),
   nodes: 5,
+  showsKeys: true,
   minutes: 5,
   parts: [CUT_OFF],
 };

@@ -3,7 +3,7 @@ import { open, rm } from 'node:fs/promises';
 import { z } from 'zod';
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
-import type { ClusterStatus } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus } from '../driver.ts';
 import { ClusterRecording } from './recording.ts';
 
 const FORMAT = 1;
@@ -39,7 +39,8 @@ export async function saveClusterRecording(
 }
 
 /** Receives each status while the file is loaded, oldest first, so that callers need not decode the frames again. */
-type OnStatus = (status: ClusterStatus, time: number) => void;
+/** Gets each frame with the events that arrived with it. */
+export type OnStatus = (status: ClusterStatus, time: number, events: readonly ClusterEvent[]) => void;
 
 /** Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file cannot be read. */
 export async function loadClusterRecording(file: string, onStatus: OnStatus = () => {}): Promise<ClusterRecording> {
@@ -70,8 +71,10 @@ function readLine(recording: ClusterRecording, line: string, number: number, onS
   if (line.length > LIMITS.recordingLineBytes)
     throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
   try {
+    const earlier = recording.newestEvents;
     const status = recording.read(line);
-    onStatus(status, recording.span?.to ?? 0);
+    // A line with Raft messages adds no frame.
+    onStatus(status, recording.span?.to ?? 0, recording.newestEvents === earlier ? [] : recording.newestEvents);
   } catch (error) {
     throw new InvalidRecordingError(`line ${number} is not a frame: ${describeError(error)}`);
   }

@@ -48,6 +48,10 @@ export class ClusterRecording {
     return this.#bytes;
   }
 
+  get newestEvents(): readonly ClusterEvent[] {
+    return this.#frames.at(-1)?.events ?? [];
+  }
+
   /** Wall-clock times of the recording's oldest and newest frame; null if it has no frames. */
   get span(): { readonly from: number; readonly to: number } | null {
     const first = this.#frames[0];

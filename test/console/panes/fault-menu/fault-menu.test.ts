@@ -29,7 +29,7 @@ const memberLines = (menu: ReturnType<typeof menuAfter>) =>
 
 it('offers cuts and delays on etcd, but no faults of single messages', () => {
   const network = menuAfter([], ['link-faults', 'stream-links']).filter(({ group }) => group === 'network');
-  expect(network.map(({ label }) => label)).toEqual(['isolate', 'minority', 'bridge', 'ring', 'cut 1-way', 'latency']);
+  expect(network.map(({ label }) => label)).toEqual(['isolate', 'partition', 'bridge', 'ring', 'cut 1-way', 'latency']);
 });
 
 describe('the keys for members', () => {

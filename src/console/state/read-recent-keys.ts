@@ -1,0 +1,148 @@
+/** Reads the most recently changed keys from one node. */
+
+import type { NodeId } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import type { KvClient } from '../../client/kv-client.ts';
+import { atRevision } from '../../ops/cluster/recording/past-keys.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
+import { describeReadError, READ_DEADLINE_MS } from './load.ts';
+import { SMALL_STORE_KEYS } from './stale-keys.ts';
+import { isTrafficKey } from './traffic-generator.ts';
+
+export interface RecentKeysPage {
+  readonly revision: number | null;
+  /** Newest first. */
+  readonly rows: readonly KeyValue[];
+  /** The keys that the replayed revisions have deleted. */
+  readonly deleted: readonly string[];
+  /** Number of keys in the store, if the load has counted them. */
+  readonly count: number | null;
+  /** The newest changes are compacted, so the rows are chosen from the first keys of the store. */
+  readonly isSample: boolean;
+  readonly problem: string | null;
+  /** Minimum time until the next load. */
+  readonly pauseMs: number;
+}
+
+export interface RecentKeysRequest {
+  readonly node: NodeId;
+  /** Null if the node must be asked: a polled status has an old revision. */
+  readonly revision: number | null;
+  /** Number of keys in the store; null if unknown. */
+  readonly keys: number | null;
+  readonly isPast: boolean;
+  readonly known: { readonly revision: number; readonly rows: readonly KeyValue[]; readonly deleted?: readonly string[] } | null;
+  /** Keys to include however many others have changed since. */
+  readonly pinned?: readonly string[];
+}
+
+export const RETRY_MS = 1_000;
+const ANY_KEY = 'revision';
+const REPLAYED_REVISIONS = 64;
+/** If fewer keys have changed lately, older ones fill the list. */
+const MIN_ROWS = 24;
+const MAX_SINGLE_READS = 8;
+/** Large values lengthen the pause after a load, which limits the console to about 1 MB/s. */
+const UNITS_PER_MS = 1_000;
+const UNITS_PER_CHANGE = 200;
+
+export const pauseMsFor = (kv: KeyValue | null): number => (UNITS_PER_CHANGE + (kv?.value.length ?? 0)) / UNITS_PER_MS;
+
+/** Null for a deleted key. */
+type Values = Map<string, KeyValue | null>;
+
+const byKey = (rows: readonly KeyValue[]): Values => new Map(rows.map((row) => [row.key, row]));
+
+/** Never rejects. */
+export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): Promise<RecentKeysPage> {
+  const { node, keys, isPast, known, pinned = [] } = request;
+  const options = { deadlineMs: READ_DEADLINE_MS, ...(!isPast && { consistency: 'stale' as const, node }) };
+  let { revision } = request;
+  const reader = isPast ? atRevision(kv, revision ?? 0) : kv;
+  let count: number | null = null;
+  let pauseMs = 0;
+  const page = (values: Values, isSample = false): RecentKeysPage => ({
+    ...listNewest(values, pinned),
+    revision,
+    count,
+    isSample,
+    problem: null,
+    pauseMs,
+  });
+  const weigh = (kv: KeyValue | null): void => {
+    pauseMs += pauseMsFor(kv);
+  };
+  const readFirstKeys = async () => {
+    const found = await reader.range({ limit: SMALL_STORE_KEYS }, options);
+    found.kvs.forEach(weigh);
+    ({ count } = found);
+    return found;
+  };
+  try {
+    if (revision === 0) return page(new Map());
+    const first = (keys ?? 0) <= SMALL_STORE_KEYS ? await readFirstKeys() : null;
+    if (!isPast) revision = first?.revision ?? revision;
+    if (first?.more === false) return page(byKey(first.kvs));
+    revision ??= (await kv.get(ANY_KEY, options)).revision;
+    const values = await replayChanges(kv, { ...request, revision }, weigh);
+    const live = [...values.values()].filter((row) => row !== null).length;
+    // A few busy keys can take all replayed revisions. The keys that were listed before them are then read again.
+    const earlier = live < MIN_ROWS ? (known?.rows ?? []).map(({ key }) => key) : [];
+    const missing = [...new Set([...pinned, ...earlier])].filter((key) => !values.has(key) && !isTrafficKey(key));
+    const readAgain = async (key: string): Promise<void> => {
+      const { kv: found } = await reader.get(key, options);
+      weigh(found);
+      values.set(key, found);
+    };
+    await Promise.all(missing.slice(0, MAX_SINGLE_READS).map(readAgain));
+    if (live >= MIN_ROWS) return page(values);
+    const { kvs, more } = first ?? (await readFirstKeys());
+    return page(new Map([...values, ...byKey(kvs)]), more && live === 0);
+  } catch (error) {
+    return { ...page(new Map()), problem: describeReadError(error), pauseMs: RETRY_MS };
+  }
+}
+
+function listNewest(values: Values, pinned: readonly string[]): Pick<RecentKeysPage, 'rows' | 'deleted'> {
+  const rows = [...values.values()].filter((row) => row !== null).sort((a, b) => b.modRevision - a.modRevision);
+  return {
+    rows: rows.filter(({ key }, i) => i < SMALL_STORE_KEYS || pinned.includes(key)),
+    deleted: [...values.keys()].filter((key) => values.get(key) === null).slice(-MAX_SINGLE_READS),
+  };
+}
+
+async function replayChanges(
+  kv: KvClient,
+  { node, revision, known }: Pick<RecentKeysRequest, 'node' | 'known'> & { readonly revision: number },
+  onChange: (kv: KeyValue | null) => void,
+  oldest = Math.max(1, revision - REPLAYED_REVISIONS + 1),
+): Promise<Values> {
+  // Earlier rows are kept only if no revision is skipped, since their keys may have changed in it.
+  const base = known !== null && known.revision <= revision && known.revision + 1 >= oldest ? known : null;
+  const rows = byKey(base?.rows ?? []);
+  for (const key of base?.deleted ?? []) rows.set(key, null);
+  if (base?.revision === revision) return rows;
+  const done = new AbortController();
+  const signal = AbortSignal.any([done.signal, AbortSignal.timeout(READ_DEADLINE_MS)]);
+  const query = { prefix: '', fromRevision: base === null ? oldest : base.revision + 1 };
+  let seen = 0;
+  try {
+    for await (const change of kv.watch(query, { signal, firstNode: node, deadlineMs: READ_DEADLINE_MS })) {
+      // The other changes of the last revision have arrived with its first one.
+      if (seen < revision && change.revision === revision) setImmediate(() => done.abort());
+      seen = change.revision;
+      if (seen > revision) break;
+      onChange(change.kv);
+      rows.set(change.key, change.kv);
+    }
+  } catch (error) {
+    // The cluster has no watches, as in virtual time.
+    if (error instanceof ClusterError) return new Map();
+    if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
+    const next = Math.max(query.fromRevision, error.data.compactedBelow ?? revision) + 1;
+    return next > revision ? new Map() : replayChanges(kv, { node, revision, known: null }, onChange, next);
+  }
+  // A watch that has reported nothing in time leaves the earlier rows outdated.
+  return seen === 0 ? new Map() : rows;
+}
