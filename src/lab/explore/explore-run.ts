@@ -1,12 +1,8 @@
-import { ClusterError } from '../../base/cluster-error.ts';
-import { RpcError } from '../../base/errors.ts';
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
-import { LeaseLostError } from '../../client/kept-leases.ts';
-import { ClaimTimeoutError } from '../../client/lock/locks.ts';
 import { CallMonitor } from '../sim/clients/call-monitor.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../sim/faults/first-start.ts';
 import { SimCluster } from '../sim/machine/cluster.ts';
@@ -18,8 +14,10 @@ import { PROGRAM_NAME, type ProgramFault } from './faults.ts';
 import { currentProgram, replaceGlobals } from './globals.ts';
 import type { Journal, Row } from './journal.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
-import { RejectionCatcher, watchRealIo } from './rejection-catcher.ts';
+import { watchRealIo } from './real-io.ts';
+import { RejectionCatcher } from './rejection-catcher.ts';
 import { sourceLineOf } from './source-line.ts';
+import { isErrorOfStore } from './store-errors.ts';
 
 export const NODES = 3;
 /** Heartbeats are most of the work of a run, so they are rarer than by default. */
@@ -34,7 +32,6 @@ const SETTLE_MS = 100;
 const MAX_CALLS = 20_000;
 /** A program that still runs this long after the test, or after this many further calls, is taken to run forever. */
 const FOREVER = { ms: 30_000, calls: 200 };
-const MAX_CAUSES = 5;
 const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
 const STORE = 'store';
@@ -119,12 +116,12 @@ export class ExploreRun {
     const stopWatching = checksTest ? watchRealIo() : () => {};
     try {
       this.#startTest();
-      await queue.advance(Number.POSITIVE_INFINITY, () => {
-        rejections.adopt();
+      const isOver = (): boolean => {
         const { timeoutMs } = this.#setting;
         if (queue.now > Math.max(this.#startedAt, this.#injector.quietAt) + timeoutMs) this.#giveUp(timeoutMs);
         return this.#isOver;
-      });
+      };
+      await queue.advance(Number.POSITIVE_INFINITY, isOver, rejections.settle);
       const unfinished = this.#running().filter(({ name }) => name !== TEST);
       const result = {
         ...this.#journal,
@@ -138,6 +135,7 @@ export class ExploreRun {
       return { ...result, failure: await this.#findNotAwaited(unfinished, rejections) };
     } finally {
       for (const program of this.#programs.values()) program.exit();
+      await rejections.settle();
       stopWatching();
       rejections.stop();
       globals.restore();
@@ -151,10 +149,7 @@ export class ExploreRun {
     const lastCall = this.#calls + FOREVER.calls;
     const findEnded = (): Program | undefined => unfinished.find((program) => !isRunning(program));
     this.#injector.isDisarmed = true;
-    await queue.advance(queue.now + FOREVER.ms, () => {
-      rejections.adopt();
-      return this.#calls > lastCall || findEnded() !== undefined;
-    });
+    await queue.advance(queue.now + FOREVER.ms, () => this.#calls > lastCall || findEnded() !== undefined, rejections.settle);
     const name = this.#calls > lastCall ? undefined : findEnded()?.name;
     if (name === undefined) return null;
     const reason = `The test has returned before the program ${name} has finished. Await world.spawn('${name}', …).`;
@@ -334,15 +329,4 @@ function describeWait({ name, waits, timers }: Program): readonly string[] {
     return [...waits].slice(0, 3).map(({ text, site }) => `${name} waits for ${text} at ${sourceLineOf(site)}.`);
   if (timers.hasPending) return [`${name} waits for a timer.`];
   return [`${name} has no call and no timer pending. It waits for a program, or for a promise that nothing settles.`];
-}
-
-/** Whether the store documents the error, or its cause. An invalid argument is a bug of the program instead. */
-function isErrorOfStore(error: unknown, depth = 0): boolean {
-  if (error instanceof RpcError) return error.kind !== 'INVALID_PARAMS';
-  if (error instanceof LeaseLostError || error instanceof ClaimTimeoutError || error instanceof ClusterError) return true;
-  // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an AggregateError.
-  const { cause, error: last, errors, name, suppressed } = Object(error);
-  const joined = name === 'SuppressedError' ? [last, suppressed] : errors;
-  const parts: readonly unknown[] = Array.isArray(joined) && joined.length > 0 ? joined : [cause];
-  return depth < MAX_CAUSES && parts.every((part) => isErrorOfStore(part, depth + 1));
 }

@@ -1,5 +1,5 @@
 /**
- * Replaces the timers, the clocks and `Math.random` for the length of one run. Each replacement asks which program is calling,
+ * Replaces the timers, the clocks and the random numbers for the length of one run. Each replacement asks which program is calling,
  * and passes the calls of all other code, such as the test runner's, to the original.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -7,16 +7,21 @@ import { syncBuiltinESMExports } from 'node:module';
 import { promisify } from 'node:util';
 import type { RandomSource } from '../../base/random.ts';
 import type { ProgramTimers } from './program-timers.ts';
+import { NODE_CRYPTO, WEB_CRYPTO } from './seeded-crypto.ts';
 import type { Site } from './source-line.ts';
 
 /** What the code outside of a program needs to know about it. */
 export interface ProgramContext {
   readonly timers: ProgramTimers;
   readonly random: RandomSource;
+  /** For node:crypto, so that an id does not shift the values of `Math.random`. */
+  readonly idRandom: RandomSource;
   /** The real I/O that the program has started last, in a run that looks for it. */
   realIo: { readonly what: string; readonly site: Site } | null;
   /** Handles an error that the program has not caught. */
   fail(error: unknown): void;
+  /** Runs code of the program. An error that it throws ends the program. */
+  inContext(run: () => void): void;
 }
 
 export const currentProgram = new AsyncLocalStorage<ProgramContext>();
@@ -40,9 +45,26 @@ const PROMISE_TIMERS: Readonly<Record<string, Virtual>> = {
   setTimeout: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) =>
     timers.wait('timeout', ms, value, options?.signal),
   setImmediate: ({ timers }, [value, options]: [unknown, Abortable]) => timers.wait('immediate', 0, value, options?.signal),
-  async *setInterval({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) {
-    for (;;) yield await timers.wait('timeout', ms, value, options?.signal);
-  },
+  setInterval: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) => timers.repeat(ms, value, options?.signal),
+};
+
+const SCHEDULER: Readonly<Record<string, Virtual>> = {
+  wait: ({ timers }, [ms, options]: [unknown, Abortable]) => timers.wait('timeout', ms, undefined, options?.signal),
+  yield: ({ timers }) => timers.wait('immediate', 0, undefined),
+};
+
+/** An error in a tick or a microtask ends its program, not the test runner. */
+const guarded =
+  (schedule: (run: () => void) => void): Virtual =>
+  (program, [run, ...args]: [Callback], original) =>
+    typeof run === 'function' ? schedule(() => program.inContext(() => run(...args))) : original(run);
+
+const MICROTASKS = { queueMicrotask: guarded((run) => void Promise.resolve().then(run)) };
+
+const PROCESS: Readonly<Record<string, Virtual>> = {
+  nextTick: guarded(process.nextTick),
+  uptime: ({ timers }) => (timers.clock.performance?.now() ?? 0) / 1_000,
+  hrtime: ({ timers }, [previous]: [[number, number]]) => timers.clock.hrtime(previous),
 };
 
 const abortAfter: Virtual = ({ timers }, [ms]: [number]) => {
@@ -62,10 +84,8 @@ export function replaceGlobals(): ReplacedGlobals {
   const ours = new Map<string, unknown>();
   const restorers: (() => void)[] = [];
   const replace = (owner: object, name: string, value: unknown): void => {
-    const own = Object.getOwnPropertyDescriptor(owner, name);
-    Object.defineProperty(owner, name, { value, writable: true, configurable: true, enumerable: own?.enumerable ?? false });
+    restorers.push(replaceProperty(owner, name, value));
     if (owner === globalThis) ours.set(name, value);
-    restorers.push(() => (own === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, own)));
   };
   const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
     for (const [name, virtual] of Object.entries(virtuals)) {
@@ -81,13 +101,18 @@ export function replaceGlobals(): ReplacedGlobals {
     divert(globalThis, TIMERS);
     divert(process.getBuiltinModule('node:timers'), TIMERS);
     divert(process.getBuiltinModule('node:timers/promises'), PROMISE_TIMERS);
+    divert(process.getBuiltinModule('node:timers/promises').scheduler, SCHEDULER);
+    divert(globalThis, MICROTASKS);
+    divert(process.getBuiltinModule('node:crypto'), NODE_CRYPTO);
+    divert(process.getBuiltinModule('node:crypto').webcrypto, WEB_CRYPTO);
     divert(AbortSignal, { timeout: abortAfter });
     divert(Math, { random: ({ random }) => random.next() });
     divert(globalThis.performance, { now: ({ timers }) => timers.clock.performance?.now() });
     divert(process.hrtime, { bigint: ({ timers }) => BigInt(Math.round(timers.clock.performance?.now() ?? 0)) * 1_000_000n });
-    divert(process, { hrtime: ({ timers }, [previous]: [[number, number]]) => timers.clock.hrtime(previous) });
+    divert(process, PROCESS);
     divert(globalThis.Date, { now: ({ timers }) => timers.clock.now });
     replace(globalThis, 'Date', virtualDate(globalThis.Date));
+    replace(globalThis.Date.prototype, 'constructor', globalThis.Date);
     syncBuiltinESMExports();
   } catch (error) {
     restore();
@@ -98,12 +123,19 @@ export function replaceGlobals(): ReplacedGlobals {
   return { findOverridden, restore };
 }
 
+/** Returns the function that puts the original back. */
+export function replaceProperty(owner: object, name: string, value: unknown): () => void {
+  const own = Object.getOwnPropertyDescriptor(owner, name);
+  Object.defineProperty(owner, name, { value, writable: true, configurable: true, enumerable: own?.enumerable ?? false });
+  return () => void (own === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, own));
+}
+
 /** A proxy keeps the original's other properties, such as those by which a runner recognizes its own fake timers. */
 function diverted(original: Callback, virtual: Virtual): Callback {
   return new Proxy(original, {
     apply: (target, self, args) => {
       const program = currentProgram.getStore();
-      return program === undefined ? Reflect.apply(target, self, args) : virtual(program, args as never, target);
+      return program === undefined ? Reflect.apply(target, self, args) : virtual(program, args as never, target.bind(self));
     },
     get: (target, name) => {
       const isPromiseForm = name === promisify.custom && Object.getOwnPropertyDescriptor(target, name)?.get !== undefined;

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { type Clock, createClock } from '@sinonjs/fake-timers';
 import type { SimProcess } from '../sim/machine/sim-process.ts';
 
@@ -40,36 +41,44 @@ export class ProgramTimers {
   /** The fake clock, at the current virtual time. */
   get clock(): Clock {
     const behindMs = this.#wallTime() - this.#fake.now;
-    if (behindMs > 0) this.#fake.jump(behindMs);
+    if (behindMs > 0) this.#fake.tick(behindMs);
     return this.#fake;
   }
 
-  set(kind: 'timeout' | 'interval' | 'immediate', callback: Callback, delay: unknown, args: readonly unknown[]): object {
-    if (typeof callback !== 'function') throw new TypeError('The callback of a timer must be a function.');
+  set(kind: 'timeout' | 'interval' | 'immediate', callback: Callback, delay: unknown, args: readonly unknown[]): NodeJS.Timeout {
+    if (typeof callback !== 'function')
+      throw Object.assign(new TypeError('The callback of a timer must be a function.'), { code: 'ERR_INVALID_ARG_TYPE' });
     const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
     const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
     const delayMs = kind === 'immediate' ? 0 : timeoutMs;
     let isCancelled = false;
-    const wake = (): void => void this.#process.after(delayMs || IMMEDIATE_MS, () => this.clock.tick(0));
-    const onDue = (): void => {
-      if (kind === 'interval') wake();
-      else this.#pending.delete(Number(handle));
-      this.#process.after(0, () => isCancelled || this.#inContext(() => callback.apply(handle, [...args])));
+    let cancelTurn = (): void => {};
+    const scope = new AsyncResource('ProgramTimer');
+    const fire = (): void => {
+      // An interval starts again only when it fires, so it fires once after a pause.
+      if (kind === 'interval') handle.refresh();
+      // The simulator's events run inside a promise. After a tick, as after a real timer, further ticks come before promises.
+      process.nextTick(() => scope.runInAsyncScope(() => this.#inContext(() => callback.apply(handle, [...args]))));
     };
-    const handle = this.clock[kind === 'interval' ? 'setInterval' : 'setTimeout'](onDue, delayMs) as unknown as NodeJS.Timeout;
-    const cancel = (): void => {
+    const onDue = (): void => {
+      cancelTurn = this.#process.after(0, () => this.#pending.delete(Number(handle)) && fire());
+    };
+    const handle = this.clock.setTimeout(onDue, delayMs) as unknown as NodeJS.Timeout;
+    const cancel = (): NodeJS.Timeout => {
       isCancelled = true;
       if (this.#pending.delete(Number(handle))) this.#fake.clearTimeout(Number(handle));
+      return handle;
     };
     const start = (): NodeJS.Timeout => {
       this.#pending.set(Number(handle), cancel);
-      wake();
+      this.#process.after(delayMs || IMMEDIATE_MS, () => this.clock.tick(0));
       return handle;
     };
     const refresh = handle.refresh.bind(handle);
     handle.refresh = () => {
       if (isCancelled) return handle;
       this.clock.tick(0);
+      cancelTurn();
       refresh();
       return start();
     };
@@ -79,7 +88,7 @@ export class ProgramTimers {
 
   /** Returns false if the timer is not a virtual one. */
   clear(handle: unknown): boolean {
-    const cancel = typeof handle === 'number' ? this.#pending.get(handle) : cancellers.get(Object(handle));
+    const cancel = typeof handle === 'object' ? cancellers.get(Object(handle)) : this.#pending.get(Number(handle));
     cancel?.();
     return cancel !== undefined;
   }
@@ -88,21 +97,52 @@ export class ProgramTimers {
   wait<T>(kind: 'timeout' | 'immediate', delay: unknown, value: T, signal?: AbortSignal): Promise<T> {
     return new Promise((resolve, reject) => {
       const abort = (): void => {
-        this.clear(handle);
-        const error = new Error('The operation was aborted', { cause: signal?.reason });
-        reject(Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' }));
+        timer.close();
+        reject(abortErrorOf(signal));
       };
       const end = (): void => {
         signal?.removeEventListener('abort', abort);
         resolve(value);
       };
-      const handle = this.set(kind, end, delay, []);
+      const timer = this.set(kind, end, delay, []);
       if (signal?.aborted === true) abort();
       else signal?.addEventListener('abort', abort, { once: true });
     });
   }
 
+  /** Like `setInterval` of node:timers/promises, which keeps the ticks that come while the loop's body runs. */
+  async *repeat<T>(delay: unknown, value: T, signal?: AbortSignal): AsyncGenerator<T> {
+    let dueTicks = 0;
+    let changed = Promise.withResolvers<void>();
+    const tick = (): void => {
+      dueTicks += 1;
+      changed.resolve();
+    };
+    const timer = this.set('interval', tick, delay, []);
+    const stop = (): void => {
+      timer.close();
+      changed.resolve();
+    };
+    signal?.addEventListener('abort', stop);
+    try {
+      while (signal?.aborted !== true) {
+        changed = Promise.withResolvers();
+        await changed.promise;
+        for (; dueTicks > 0; dueTicks -= 1) yield value;
+      }
+      throw abortErrorOf(signal);
+    } finally {
+      stop();
+      signal?.removeEventListener('abort', stop);
+    }
+  }
+
   #wallTime(): number {
     return this.#epochMs + Math.floor(this.#process.clock.now() + EPSILON_MS);
   }
+}
+
+function abortErrorOf(signal: AbortSignal | undefined): Error {
+  const error = new Error('The operation was aborted', { cause: signal?.reason });
+  return Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' });
 }

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
@@ -53,6 +54,7 @@ export class Program implements ProgramContext, CallTracer {
   readonly client: ClusterClient;
   readonly timers: ProgramTimers;
   readonly random: RandomSource;
+  readonly idRandom: RandomSource;
   readonly deadlineMs: number;
   /** The calls that have no result yet. */
   readonly waits = new Set<Wait>();
@@ -70,6 +72,7 @@ export class Program implements ProgramContext, CallTracer {
     this.name = name;
     this.#host = host;
     this.random = host.random.fork('program');
+    this.idRandom = host.random.fork('ids');
     this.deadlineMs = host.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
     this.machine = new ClientMachine(host.cluster, `program ${name}`, host.random.fork('client'));
     this.#process = this.machine.simProcess;
@@ -127,7 +130,7 @@ export class Program implements ProgramContext, CallTracer {
   async call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T> {
     const call = { ...plan, number: this.#host.nextNumber() };
     if (this.isAlive) this.#host.beforeCall(call);
-    const result = new Promise<T>((resolve) => this.#process.enter(() => this.inContext(() => resolve(run()))));
+    const result = this.#whenRunning(run);
     try {
       return await this.#await(call, result, describeResult, () => call.number);
     } finally {
@@ -141,8 +144,13 @@ export class Program implements ProgramContext, CallTracer {
 
   deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown> {
     for (const result of results) this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
-    const run = async (): Promise<unknown> => callback();
-    return new Promise((resolve) => this.#process.enter(() => this.inContext(() => resolve(run()))));
+    return this.#whenRunning(async () => callback());
+  }
+
+  /** Calls `run` now, or after the pause. It keeps the caller's AsyncLocalStorage either way. */
+  #whenRunning<T>(run: () => Promise<T>): Promise<T> {
+    const scope = new AsyncResource('ProgramCall');
+    return new Promise((resolve) => this.#process.enter(() => scope.runInAsyncScope(() => this.inContext(() => resolve(run())))));
   }
 
   #noteResult({ text, input, site }: Wait, result: string, numberOf: () => number): void {

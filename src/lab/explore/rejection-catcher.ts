@@ -1,71 +1,79 @@
-/** Notices what a program does outside of the simulation: real I/O, and rejections that it does not handle. */
-import { createHook } from 'node:async_hooks';
 import { promiseHooks } from 'node:v8';
-import { currentProgram, type ProgramContext } from './globals.ts';
-import { captureSite } from './source-line.ts';
+import { runInThisContext } from 'node:vm';
+import { currentProgram, type ProgramContext, replaceProperty } from './globals.ts';
 
-/** By the types of Node's asynchronous resources. */
-const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
-  [/^(?:FSREQ|FILEHANDLE)/, 'a file operation'],
-  [/^(?:TCP|UDP|TLS|HTTP|GETADDRINFO|GETNAMEINFO|QUERYWRAP|PIPECONNECT|UNDICI)/, 'a network operation'],
-  [/^(?:PROCESSWRAP|WORKER)/, 'another process or thread'],
-  [/^(?:ZLIB|[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
-  [/^(?:Timeout|Immediate)$/, 'a real timer'],
-];
-const STACK_FRAMES = 40;
-
-/** Records the real I/O of programs until the returned function is called. It slows a run down, so few runs use it. */
-export function watchRealIo(): () => void {
-  const init = (_id: number, type: string): void => {
-    const program = type === 'PROMISE' ? undefined : currentProgram.getStore();
-    const what = program && REAL_IO.find(([pattern]) => pattern.test(type))?.[1];
-    if (program === undefined || what === undefined) return;
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = STACK_FRAMES;
-    const site = captureSite(init);
-    Error.stackTraceLimit = stackTraceLimit;
-    // Test runners collect the output of `console` with timers, for which no program waits.
-    if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, site };
-  };
-  const hook = createHook({ init, trackPromises: false }).enable();
-  return () => hook.disable();
-}
+/** jest gives each test file a copy of `process`, on which Node emits nothing. */
+const realProcess: NodeJS.Process = runInThisContext('process');
+const MARKER = new Error(
+  'explore uses this rejection to wait for Node. Do not replace process.emit or enter a domain in its test.',
+);
 
 /**
- * An unhandled rejection ends a real process. In a simulated one it would reach the test runner instead, which knows nothing of
- * the faults. So this class notes each promise of a program that nothing has been chained to, and `adopt`, which the run calls
- * between its events, gives those a handler. If such a promise rejects while it still has no other handler, its program fails.
+ * An unhandled rejection ends a real process. That of a simulated one must end only its program, and must not reach the test
+ * runner. Only Node knows whether a rejection is handled, so this class takes the events about programs' promises out of
+ * `process.emit` for the length of a run. All other events pass.
+ *
+ * Node reports rejections when no tick and no promise is left to run, before it returns to the event loop. `settle` waits for
+ * that moment with a rejection of its own. So a run never lets real I/O complete.
  */
 export class RejectionCatcher {
   readonly stop: () => void;
-  readonly #loose = new Map<Promise<unknown>, ProgramContext>();
-  readonly #adopted = new WeakSet<Promise<unknown>>();
-  #rejected: { readonly promise: Promise<unknown>; readonly fail: () => void }[] = [];
-  #isAdopting = false;
+  readonly #owners = new WeakMap<object, ProgramContext>();
+  #onMarker: () => void = () => {};
+  #hasCaught = false;
 
   constructor() {
-    const stop = promiseHooks.onInit((promise, parent?: Promise<unknown>) => {
-      if (this.#isAdopting) return;
-      if (parent !== undefined && !this.#loose.delete(parent)) this.#adopted.delete(parent);
+    const stopHook = promiseHooks.onInit((promise) => {
       const program = currentProgram.getStore();
-      if (program !== undefined) this.#loose.set(promise, program);
+      if (program !== undefined) this.#owners.set(promise, program);
     });
+    const emit = new Proxy(realProcess.emit, {
+      apply: (original, self, args) => this.#takes(args) || Reflect.apply(original, self, args),
+    });
+    const restore = replaceProperty(realProcess, 'emit', emit);
     this.stop = () => {
-      this.adopt();
-      stop();
+      restore();
+      stopHook();
     };
   }
 
-  /** Call it when all promises have settled. */
-  adopt(): void {
-    for (const { promise, fail } of this.#rejected.splice(0)) if (this.#adopted.has(promise)) fail();
-    if (this.#loose.size === 0) return;
-    this.#isAdopting = true;
-    for (const [promise, program] of this.#loose) {
-      this.#adopted.add(promise);
-      promise.then(undefined, (error: unknown) => this.#rejected.push({ promise, fail: () => program.fail(error) }));
+  /** Resolves when all ticks and promises have run, and each unhandled rejection has ended its program. */
+  readonly settle = async (): Promise<void> => {
+    do {
+      this.#hasCaught = false;
+      await new Promise<void>((resolve) => {
+        this.#onMarker = resolve;
+        void Promise.reject(MARKER);
+      });
+    } while (this.#hasCaught);
+  };
+
+  #takes([event, subject, detail]: readonly unknown[]): boolean {
+    switch (event) {
+      case 'unhandledRejection':
+        return this.#takesRejection(subject, Object(detail));
+      case 'rejectionHandled':
+        return this.#owners.has(Object(subject));
+      // With --unhandled-rejections=strict or warn, Node also reports each rejection in one of these ways.
+      case 'uncaughtException':
+      case 'uncaughtExceptionMonitor':
+        return subject === MARKER || (detail === 'unhandledRejection' && currentProgram.getStore() !== undefined);
+      case 'warning':
+        return Object(subject).name === 'UnhandledPromiseRejectionWarning';
+      default:
+        return false;
     }
-    this.#loose.clear();
-    this.#isAdopting = false;
+  }
+
+  #takesRejection(reason: unknown, promise: object): boolean {
+    if (reason === MARKER) {
+      this.#onMarker();
+      return true;
+    }
+    const program = this.#owners.get(promise);
+    if (program === undefined) return false;
+    this.#hasCaught = true;
+    program.fail(reason);
+    return true;
   }
 }

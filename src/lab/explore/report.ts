@@ -101,6 +101,13 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
   return lines.map((line) => escapeForTerminal(line.trimEnd()));
 }
 
+/** Whether two runs made the same calls at the same times. Keys and values may differ, as they do with random ids. */
+export function haveSameCalls(first: readonly Row[], second: readonly Row[]): boolean {
+  const outline = (rows: readonly Row[]): string =>
+    rows.map(({ atMs, program, call, text }) => `${atMs} ${program} ${call} ${text.split(' ', 1)[0]}`).join('\n');
+  return outline(first) === outline(second);
+}
+
 /** Returns null if two runs did the same. */
 export function describeDifference(first: readonly Row[], second: readonly Row[]): readonly string[] | null {
   const describe = (row: Row | undefined): string =>

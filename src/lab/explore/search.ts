@@ -13,7 +13,7 @@ import type { ExploreOptions, ExploreResult } from './api.ts';
 import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './explore-run.ts';
 import { FAULT_KINDS, formatFaults, type ProgramFault } from './faults.ts';
 import { checkOptions } from './options.ts';
-import { describeCaveats, describeDifference, describeFailure, formatRows } from './report.ts';
+import { describeCaveats, describeDifference, describeFailure, formatRows, haveSameCalls } from './report.ts';
 import { saveScenario, toScenario } from './saved-run.ts';
 
 const DEFAULTS = { seed: 1, combinations: 100, budgetMs: 20_000, maxRuns: 5_000, timeoutMs: 60_000 };
@@ -25,8 +25,10 @@ const DRAWS_PER_COMBINATION = 10;
 
 const NOT_DETERMINISTIC = [
   'Create all state inside the test function, since it runs many times.',
-  'Take random numbers and ids from Math.random, not from node:crypto.',
+  'If ids decide the order of its calls, take them from crypto.randomUUID(), which is seeded.',
 ];
+const VARYING_DATA =
+  'Some keys or values differ between runs. That is harmless for random ids, but not for state that outlives a run.';
 const REAL_IO = [
   'Replace it with a fake in memory, or do it before explore().',
   'A timer is real if its function was stored in a variable before the run began.',
@@ -69,7 +71,8 @@ class Search {
     if (this.#replay !== null) return this.#repeat(this.#replay);
     const plain = await this.#run([], true);
     if (plain.failure !== null) throw this.#explain([], plain, 'It fails without any fault.');
-    this.#assertSame([], plain, await this.#run([]));
+    const second = await this.#run([]);
+    this.#assertSame([], plain, second);
     const calls = countCalls(plain);
     if (plain.openings.length === 0)
       throw new ExploreError(
@@ -92,7 +95,8 @@ class Search {
     const cut = isComplete ? '' : ` The search was CUT SHORT by ${this.#findLimit()}.`;
     const head = `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
     const unfinished = plain.unfinished.map((name) => `The program ${name} was still running when the test returned.`);
-    const summary = [head, ...unfinished, ...describeCaveats(plain)].join('\n');
+    const varying = describeDifference(plain.rows, second.rows) === null ? [] : [VARYING_DATA];
+    const summary = [head, ...unfinished, ...varying, ...describeCaveats(plain)].join('\n');
     return this.#pass({ calls, singleFaults: { total: singles.length, tried }, combinations, isComplete, summary });
   }
 
@@ -169,6 +173,7 @@ class Search {
     const outcomes = hasSameOutcome ? null : [`  one run ${outcomeOf(first)}`, `  the other ${outcomeOf(second)}`];
     const difference = describeDifference(first.rows, second.rows) ?? outcomes;
     if (difference === null) return;
+    if (hasSameOutcome && first.overriddenGlobal === null && haveSameCalls(first.rows, second.rows)) return;
     const head = `The test is not deterministic. Two runs with ${formatFaults(faults)} first differ here:`;
     const advice = first.overriddenGlobal === null ? NOT_DETERMINISTIC : describeCaveats(first);
     throw new ExploreError([head, ...difference, ...advice].join('\n'));

@@ -8,6 +8,7 @@ import { KeptLease } from '../../client/kept-leases.ts';
 import { OwnedName } from '../../client/lock/locks.ts';
 import { describeCall, describeResult, stringifyArguments } from './call-text.ts';
 import { captureSite, type Site } from './source-line.ts';
+import { noteIfAborted } from './store-errors.ts';
 
 export interface CallPlan {
   readonly text: string;
@@ -18,6 +19,7 @@ export interface CallPlan {
   readonly isWrite: boolean;
   readonly key?: string | undefined;
   readonly deadlineMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface CallTracer {
@@ -90,6 +92,7 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
       isWrite: requests !== READS,
       key,
       deadlineMs: deadlineIn(args),
+      signal: Object(args.at(-1)).signal,
     };
     return traceCall(plan, tracer, () => method(...args), name === 'campaign' ? subject : args.slice(0, 1));
   };
@@ -111,11 +114,12 @@ async function traceCall(
     if (result instanceof KeptLease) return trace(result, tracer, [result.id]);
     return result instanceof OwnedName ? trace(result, tracer, subject) : result;
   } catch (error) {
+    noteIfAborted(error, plan.signal);
     if (error instanceof RpcError && error.retry !== undefined) {
       const { retry } = error;
       setRetry(error, function retried(options): Promise<unknown> {
         const text = plan.text.replace(/^(?:retry )?/, 'retry ');
-        const again = { ...plan, text, site: captureSite(retried), deadlineMs: options?.deadlineMs };
+        const again = { ...plan, text, site: captureSite(retried), deadlineMs: options?.deadlineMs, signal: options?.signal };
         return traceCall(again, tracer, () => retry(options), subject);
       });
     }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import crypto, { randomBytes, randomUUID } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -150,6 +150,23 @@ describe('the faults', () => {
     expect(await explore(test, { ...QUIET, replay: 'cut-off at app#1' })).toMatchObject({ runs: 1 });
   });
 
+  it('end a program whose signal aborts a lock, without failing the run', async () => {
+    const test: Test = async (world) =>
+      assert.equal(await world.spawn('app', (client) => client.lock('name', { signal: AbortSignal.timeout(1_000) })), undefined);
+    expect(await explore(test, { ...QUIET, replay: 'lose-reply at app#1' })).toMatchObject({ runs: 1 });
+  });
+
+  it('keep the order of the timers that a pause makes overdue', async () => {
+    const seen: number[] = [];
+    const test: Test = (world) =>
+      world.spawn('app', (client) => {
+        for (const ms of [2_000, 500, 1_000]) setTimeout(() => seen.push(ms), ms);
+        return client.put('k', 'v');
+      });
+    await explore(test, { ...QUIET, replay: 'pause at app#1' });
+    expect(seen).toEqual([500, 1_000, 2_000]);
+  });
+
   it.each([
     ['lose-reply', 'v', 'v'],
     ['lose-request', null, null],
@@ -188,8 +205,21 @@ describe('the faults', () => {
 
 describe('its limits', () => {
   it('shows where two runs differ', async () => {
-    const { message } = await failureOf((world) => world.spawn('app', (client) => client.put('id', randomUUID())));
-    expect(message).toMatch(/not deterministic.*one run: +app#1 put id .*search\.test\.ts:\d+/s);
+    let runs = 0;
+    const { message } = await failureOf((world) => {
+      runs += 1;
+      return world.spawn<unknown>('app', (client) => (runs === 1 ? client.put('k', 'v') : client.delete('k')));
+    });
+    expect(message).toMatch(/not deterministic.*one run: +app#1 put k .*search\.test\.ts:\d+/s);
+  });
+
+  it.each([
+    ['seeded', () => `${randomUUID()} ${randomBytes(8).join()} ${crypto.getRandomValues(new Uint32Array(2))}`, false],
+    ['pooled', () => randomBytes(256).toString('hex', 0, 8), true],
+  ])('searches a program with %s ids', async (_, id, varies) => {
+    const test: Test = (world) => world.spawn('app', (client) => client.put(id(), ''));
+    const { runs, summary } = await explore(test, { ...QUIET, maxRuns: 3 });
+    expect([runs, summary.includes('differ between runs'), summary.includes('Real I/O')]).toEqual([3, varies, false]);
   });
 
   it('shows where a program starts real I/O', async () => {
@@ -208,13 +238,18 @@ describe('its limits', () => {
   });
 
   it("names the runner's fake clock when it makes two runs differ", async () => {
-    onTestFinished(() => void vi.useRealTimers());
+    const realDate = Date;
+    onTestFinished(() => {
+      // The runner puts back the Date that it has found, which is the virtual one.
+      vi.useRealTimers();
+      globalThis.Date = realDate;
+    });
     const { message } = await failureOf((world) => {
       vi.setSystemTime(0);
       return world.spawn('app', (client) => client.put('now', String(Date.now())));
     });
     expect(message).toMatch(/not deterministic.*has replaced Date, as a runner's fake timers/s);
-    expect(message).not.toContain('node:crypto');
+    expect(message).not.toContain('randomUUID');
   });
 
   it('names a program that runs forever, and passes', async () => {
@@ -287,6 +322,12 @@ describe('virtual time', () => {
       performance.now,
       process.hrtime,
       timers.setTimeout,
+      timers.scheduler.wait,
+      Date.prototype.constructor,
+      process.emit,
+      process.nextTick,
+      randomUUID,
+      globalThis.crypto.getRandomValues,
     ];
     const before = globals();
     expect((await failureOf((world) => world.sleep(5).then(() => assert.fail('wrong')))).message).toContain('wrong');

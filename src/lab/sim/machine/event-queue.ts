@@ -41,13 +41,13 @@ export class EventQueue {
 
   /**
    * Runs events until `isDone`, or returns false when none is left up to the time `end`. After each event, all promises settle
-   * before time advances, so code that awaits runs in the same order in every run.
+   * before time advances, so code that awaits runs in the same order in every run. `settle` replaces that wait.
    */
-  async advance(end: number, isDone: () => boolean): Promise<boolean> {
+  async advance(end: number, isDone: () => boolean, settle?: () => Promise<void>): Promise<boolean> {
     // A caller in a timer or an I/O callback has its ticks served before its promises.
     await Promise.resolve();
     for (;;) {
-      await new Promise(afterPromises);
+      await (settle?.() ?? new Promise(afterPromises));
       if (this.#failure !== null) throw this.#failure.error;
       if (isDone()) return true;
       if (!this.step(end)) return false;

@@ -1,0 +1,32 @@
+/** Notices the real I/O of programs, which cannot finish during a run. */
+import { createHook } from 'node:async_hooks';
+import { currentProgram } from './globals.ts';
+import { captureSite } from './source-line.ts';
+
+/** By the types of Node's asynchronous resources. */
+const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
+  [/^(?:FSREQ|FILEHANDLE)/, 'a file operation'],
+  [/^(?:TCP|UDP|TLS|HTTP|GETADDRINFO|GETNAMEINFO|QUERYWRAP|PIPECONNECT|UNDICI)/, 'a network operation'],
+  [/^(?:PROCESSWRAP|WORKER)/, 'another process or thread'],
+  // The synchronous functions for random bytes create a resource too.
+  [/^(?:ZLIB|(?!RANDOMBYTES)[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
+  [/^(?:Timeout|Immediate)$/, 'a real timer'],
+];
+const STACK_FRAMES = 40;
+
+/** Records the real I/O of programs until the returned function is called. It slows a run down, so few runs use it. */
+export function watchRealIo(): () => void {
+  const init = (_id: number, type: string): void => {
+    const program = type === 'PROMISE' ? undefined : currentProgram.getStore();
+    const what = program && REAL_IO.find(([pattern]) => pattern.test(type))?.[1];
+    if (program === undefined || what === undefined) return;
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = STACK_FRAMES;
+    const site = captureSite(init);
+    Error.stackTraceLimit = stackTraceLimit;
+    // Test runners collect the output of `console` with timers, for which no program waits.
+    if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, site };
+  };
+  const hook = createHook({ init, trackPromises: false }).enable();
+  return () => hook.disable();
+}
