@@ -1,5 +1,5 @@
 /**
- * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long the search takes for the eight
+ * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long the search takes for the
  * programs of test/lab/explore/programs.ts, in their naive and careful forms.
  * Run with: npm run bench -- explore [--only rate|naive|careful]
  */

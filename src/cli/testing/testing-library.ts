@@ -29,9 +29,9 @@ export type World = WorldOf<RaftKvClient>;
  * with a report of the first run that fails.
  */
 export async function explore(test: (world: World) => unknown, options: ExploreOptions = {}): Promise<ExploreResult> {
-  const { search } = await import('../../lab/explore/search.ts');
+  const { TestSearch } = await import('../../lab/explore/test-search.ts');
   // Each client of the world is one that the last argument has created.
-  return search(test as (world: unknown) => unknown, options, (settings) => new RaftKvClient(settings));
+  return new TestSearch(test as (world: unknown) => unknown, options, (settings) => new RaftKvClient(settings)).run();
 }
 
 export interface TestClusterOptions {

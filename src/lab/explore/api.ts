@@ -4,6 +4,9 @@ export type ExploreFaultKind =
   | 'delay'
   | 'lose-reply'
   | 'crash'
+  | 'crash-before'
+  | 'lag'
+  | 'outage'
   | 'compact'
   | 'pause-after'
   | 'pause'
@@ -15,17 +18,17 @@ export type ExploreFaultKind =
 export interface ExploreOptions {
   /** Repeats only the run with these faults. A failure prints the text. */
   readonly replay?: string | undefined;
-  /** The kinds of fault to try. Default: all. */
-  readonly faults?: readonly ExploreFaultKind[];
+  /** The kinds of fault to try, or '0.5.0' for only the faults of that release. Default: all. */
+  readonly faults?: readonly ExploreFaultKind[] | '0.5.0';
   /** The number of runs with several faults, after all single faults. Default 100. */
   readonly combinations?: number;
-  /** Determines the latencies, the combinations and `Math.random`. Default 1. */
+  /** Determines the latencies, the combinations, `Math.random` and random ids. Default 1. */
   readonly seed?: number;
-  /** The search starts no further run after this much real time. Default 20,000. */
+  /** The search starts no further run after this much real time. Default: 20,000, once each kind was tried at each place. */
   readonly budgetMs?: number;
   /** Ends the search before its next run, with the reason of the signal. Pass the signal of the runner's test. */
   readonly signal?: AbortSignal | undefined;
-  /** The search ends after this many runs. Default 5,000. */
+  /** The search ends after this many runs. Default: 5,000, once each kind was tried at each place. */
   readonly maxRuns?: number;
   /** The virtual time that the test may take. A run with faults may take this much longer. Default 60,000. */
   readonly timeoutMs?: number;
@@ -44,6 +47,8 @@ export interface ExploreResult {
   /** The single faults that fit those calls, and how many of them were tried. */
   readonly singleFaults: { readonly total: number; readonly tried: number };
   readonly combinations: number;
+  /** The kinds of fault that fit a place, but were never tried there. Only a limit that you have set leaves any. */
+  readonly untried: readonly { readonly place: string; readonly kinds: readonly string[] }[];
   /** False if `budgetMs` or `maxRuns` has cut the search short. */
   readonly isComplete: boolean;
   readonly summary: string;

@@ -10,7 +10,8 @@ import type { SimNode } from '../sim/machine/node.ts';
 import type { SpawnOptions, WorldOf } from './api.ts';
 import { describeError } from './call-text.ts';
 import { FaultInjector, RESTART_MS } from './fault-injector.ts';
-import { PROGRAM_NAME, type ProgramFault } from './faults.ts';
+import { FaultSchedule } from './fault-schedule.ts';
+import { type Fault, PROGRAM_NAME } from './faults.ts';
 import { currentProgram, replaceGlobals } from './globals.ts';
 import type { Journal, Row } from './journal.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
@@ -50,6 +51,7 @@ export type RunFailure =
   | { readonly type: 'stuck' | 'real-io' | 'not-awaited'; readonly reason: string; readonly waits: readonly string[] };
 
 export interface RunResult extends Journal {
+  readonly schedule: FaultSchedule;
   readonly failure: RunFailure | null;
   readonly elapsedMs: number;
   /** The programs whose `main` had not returned when the run ended. */
@@ -69,7 +71,8 @@ export class ExploreRun {
   readonly #random: RandomSource;
   readonly #cluster: SimCluster;
   readonly #injector: FaultInjector;
-  readonly #journal: Journal = { rows: [], commands: [], openings: [], hits: [] };
+  readonly #journal: Journal = { rows: [], commands: [] };
+  readonly #schedule: FaultSchedule;
   /** The newest process of each name. */
   readonly #programs = new Map<string, Program>();
   readonly #crashed: Program[] = [];
@@ -80,7 +83,7 @@ export class ExploreRun {
   #isOver = false;
   #failure: RunFailure | null = null;
 
-  constructor(setting: RunSetting, faults: readonly ProgramFault[]) {
+  constructor(setting: RunSetting, faults: readonly Fault[]) {
     this.#setting = setting;
     this.#random = createSeededRandom(setting.seed);
     this.#cluster = new SimCluster({
@@ -98,7 +101,16 @@ export class ExploreRun {
     this.#cluster.callProbeOf = (node) => monitor.probeOf(node);
     const record = (row: Partial<Row> & Pick<Row, 'text'>): void => this.#record(row);
     const { outageMs } = setting;
-    this.#injector = new FaultInjector({ cluster: this.#cluster, faults, outageMs, journal: this.#journal, record });
+    this.#schedule = new FaultSchedule(faults, () => this.#cluster.queue.now);
+    const programs = (): readonly Program[] => [...this.#programs.values()].filter(({ name }) => name !== TEST);
+    this.#injector = new FaultInjector({
+      cluster: this.#cluster,
+      schedule: this.#schedule,
+      programs,
+      outageMs,
+      journal: this.#journal,
+      record,
+    });
   }
 
   /**
@@ -125,6 +137,7 @@ export class ExploreRun {
       const unfinished = this.#running().filter(({ name }) => name !== TEST);
       const result = {
         ...this.#journal,
+        schedule: this.#schedule,
         failure: this.#failure ?? this.#findRealIo(),
         elapsedMs: queue.now - this.#startedAt,
         unfinished: unfinished.map(({ name }) => name),
@@ -148,7 +161,7 @@ export class ExploreRun {
     const { queue } = this.#cluster;
     const lastCall = this.#calls + FOREVER.calls;
     const findEnded = (): Program | undefined => unfinished.find((program) => !isRunning(program));
-    this.#injector.isDisarmed = true;
+    this.#schedule.isDisarmed = true;
     await queue.advance(queue.now + FOREVER.ms, () => this.#calls > lastCall || findEnded() !== undefined, rejections.settle);
     const name = this.#calls > lastCall ? undefined : findEnded()?.name;
     if (name === undefined) return null;
@@ -161,12 +174,12 @@ export class ExploreRun {
   }
 
   #hasMetFault(): boolean {
-    return this.#journal.hits.length > 0;
+    return this.#schedule.hits.length > 0;
   }
 
   #startTest(): void {
     const onError = (error: unknown): void => this.#end({ type: 'error', error, program: TEST });
-    const test = this.#createProgram(TEST, { onError, beforeCall: () => {}, afterResult: () => {}, onCrash: () => {} });
+    const test = this.#createProgram(TEST, { onError, faults: null, onCrash: () => {} });
     const sleep = async (ms: number): Promise<void> => {
       if (!Number.isFinite(ms) || ms < 0) throw new TypeError('world.sleep takes a number of milliseconds.');
       await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
@@ -177,7 +190,7 @@ export class ExploreRun {
       sleep,
       heal: async () => {
         const injector = this.#injector;
-        injector.isDisarmed = true;
+        this.#schedule.isDisarmed = true;
         await sleep(SETTLE_MS);
         if (injector.quietAt > 0) await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
         this.#record({ program: TEST, text: 'has healed all faults' });
@@ -200,8 +213,7 @@ export class ExploreRun {
     const start = (): void => {
       const program: Program = this.#createProgram(name, {
         defaultDeadlineMs,
-        beforeCall: (call) => this.#injector.beforeCall(program, call),
-        afterResult: (number, site) => this.#injector.afterResult(program, number, site),
+        faults: this.#injector,
         onError: (error) => {
           this.#record({ program: name, text: `exits with an uncaught ${describeError(error)}` });
           program.exit();
@@ -227,10 +239,7 @@ export class ExploreRun {
     return promise;
   }
 
-  #createProgram(
-    name: string,
-    hooks: Pick<ProgramHost, 'beforeCall' | 'afterResult' | 'onError' | 'onCrash' | 'defaultDeadlineMs'>,
-  ): Program {
+  #createProgram(name: string, hooks: Pick<ProgramHost, 'faults' | 'onError' | 'onCrash' | 'defaultDeadlineMs'>): Program {
     const program = new Program(name, {
       ...hooks,
       cluster: this.#cluster,

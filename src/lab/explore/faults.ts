@@ -1,54 +1,79 @@
-/** The faults that the search aims at the calls of programs, and their text in a replay line. */
+/** The faults of both forms of `explore`, the moments at which they fit, and their text in a replay line. */
 import { formatDuration } from '../../base/text/duration.ts';
 import type { ExploreFaultKind } from './api.ts';
 
-/** The moment of a call at which a fault strikes. The moments of a write also include those of any call. */
-export type Moment = 'call' | 'write' | 'result' | 'result-in-main' | 'result-with-watch';
+/** `test` is the function `explore`, in virtual time. */
+export type Form = 'test' | 'command';
+export type FaultKind = ExploreFaultKind | 'disconnect';
 
-/** The search tries the kinds in this order: first those that find the most bugs in the least time. */
-export const MOMENTS: Readonly<Record<ExploreFaultKind, Moment>> = {
-  delay: 'call',
-  'lose-reply': 'write',
-  crash: 'result-in-main',
-  compact: 'result-with-watch',
-  pause: 'write',
-  'cut-off': 'result',
-  'lose-request': 'call',
-  'pause-after': 'result',
-  'late-request': 'write',
-  'kill-leader': 'call',
-};
+/**
+ * The moment at which each kind fits in each form; null if the form lacks it. A call is what a test's program asks of its client,
+ * and may send several requests. The command sees only requests and replies. The injector of each form reports the moments.
+ *
+ * The search tries the kinds in this order: first those that find the most bugs in the least time.
+ */
+const MOMENTS = {
+  'lose-reply': { test: 'write-request', command: 'write-reply' },
+  compact: { test: 'result-with-watch', command: 'use-of-history' },
+  disconnect: { test: null, command: 'reply' },
+  delay: { test: 'call', command: 'racing-request' },
+  crash: { test: 'result-in-main', command: 'reply-if-restartable' },
+  'crash-before': { test: 'call-in-main', command: 'request-if-restartable' },
+  'lose-request': { test: 'request', command: 'request' },
+  pause: { test: 'write-call', command: 'request-with-lease' },
+  'cut-off': { test: 'result', command: 'reply-with-lease' },
+  'pause-after': { test: 'result', command: null },
+  'late-request': { test: 'write-request', command: 'write-request' },
+  lag: { test: 'use-of-follower', command: null },
+  'kill-leader': { test: 'store-request', command: null },
+  outage: { test: 'store-request', command: null },
+} as const satisfies Record<FaultKind, Record<Form, string | null>>;
 
-export const FAULT_KINDS = Object.keys(MOMENTS) as readonly ExploreFaultKind[];
+export type Moment<F extends Form> = NonNullable<(typeof MOMENTS)[FaultKind][F]>;
 
-export interface ProgramFault {
-  readonly kind: ExploreFaultKind;
-  readonly program: string;
-  /** Counts the program's calls and watch events from 1, across restarts. */
-  readonly call: number;
+export const FAULT_KINDS = Object.keys(MOMENTS) as readonly FaultKind[];
+
+export const kindsOf = (form: Form): readonly FaultKind[] => FAULT_KINDS.filter((kind) => MOMENTS[kind][form] !== null);
+
+export function kindsAt<F extends Form>(form: F, moments: Readonly<Partial<Record<Moment<F>, boolean>>>): readonly FaultKind[] {
+  return FAULT_KINDS.filter((kind) => moments[MOMENTS[kind][form] as Moment<F>] === true);
+}
+
+export interface Fault {
+  readonly kind: FaultKind;
+  /** What `number` counts: the calls of a program (`web`), its requests of one method (`web:kv.range`), or a command's (`put:jobs/`). */
+  readonly target: string;
+  /** Counts from 1, across restarts. */
+  readonly number: number;
   /** The length of a `delay`, if it is not the default. */
   readonly ms?: number;
 }
 
+/** Limits a search to the faults that this release tried. */
+export const FIRST_RELEASE = '0.5.0';
 export const PROGRAM_NAME = /^[\p{L}\p{N}][\p{L}\p{N}._@-]{0,63}$/u;
 export const FAULT_MARK = '⚡';
 const NO_FAULTS = 'no faults';
 
-export function formatFaults(faults: readonly ProgramFault[]): string {
-  const format = ({ kind, program, call, ms }: ProgramFault): string =>
-    `${kind}${ms === undefined ? '' : ` ${formatDuration(ms)}`} at ${program}#${call}`;
+export function isSameFault(one: Fault, other: Fault): boolean {
+  return one.kind === other.kind && one.target === other.target && one.number === other.number;
+}
+
+export function formatFaults(faults: readonly Fault[]): string {
+  const format = ({ kind, target, number, ms }: Fault): string =>
+    `${kind}${ms === undefined ? '' : ` ${formatDuration(ms)}`} at ${target}#${number}`;
   return faults.map(format).join(', ') || NO_FAULTS;
 }
 
-/** Returns null if the text is not one that `formatFaults` writes. */
-export function parseFaults(text: string): readonly ProgramFault[] | null {
+/** Returns null if the text is not one that `formatFaults` writes for this form. */
+export function parseFaults(text: string, form: Form): readonly Fault[] | null {
   if (text.trim() === NO_FAULTS) return [];
-  const faults: ProgramFault[] = [];
+  const faults: Fault[] = [];
   for (const part of text.split(',')) {
-    const [, name, ms, program, call] = /^([a-z-]+)(?:(?<=^delay) (\d{1,5})ms)? at (\S+)#([1-9]\d*)$/.exec(part.trim()) ?? [];
-    const kind = FAULT_KINDS.find((each) => each === name);
-    if (kind === undefined || program === undefined) return null;
-    faults.push({ kind, program, call: Number(call), ...(ms !== undefined && { ms: Number(ms) }) });
+    const [, name, ms, target, number] = /^([a-z-]+)(?:(?<=^delay) (\d{1,5})ms)? at (\S+)#([1-9]\d*)$/.exec(part.trim()) ?? [];
+    const kind = kindsOf(form).find((each) => each === name);
+    if (kind === undefined || target === undefined) return null;
+    faults.push({ kind, target, number: Number(number), ...(ms !== undefined && { ms: Number(ms) }) });
   }
   return faults;
 }

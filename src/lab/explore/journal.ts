@@ -1,5 +1,4 @@
 /** What happened in one run, in the order in which it happened. */
-import type { ProgramFault } from './faults.ts';
 import type { Site } from './source-line.ts';
 
 export interface Row {
@@ -19,10 +18,6 @@ export interface Row {
 export interface Journal {
   /** A call has its row at the time of its result. */
   readonly rows: Row[];
-  /** Commands of a scenario that do to a cluster what the run did. Each comes before the row with the index `before`. */
+  /** Commands of the debugger that do to a cluster what the run did. Each comes before the row with the index `before`. */
   readonly commands: { readonly before: number; readonly line: string }[];
-  /** The faults that would have fitted this run. */
-  readonly openings: { readonly atMs: number; readonly fault: ProgramFault }[];
-  /** The faults that have struck. */
-  readonly hits: { readonly atMs: number; readonly fault: ProgramFault }[];
 }

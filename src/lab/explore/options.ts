@@ -1,7 +1,7 @@
 /** Checks the arguments of `explore`, since a mistyped option would silently change what is searched. */
 import { didYouMean } from '../../base/text/suggest.ts';
 import type { ExploreOptions } from './api.ts';
-import { FAULT_KINDS, type ProgramFault, parseFaults } from './faults.ts';
+import { type Fault, FIRST_RELEASE, kindsOf, parseFaults } from './faults.ts';
 import { currentProgram } from './globals.ts';
 
 type Rule = readonly [wanted: string, holds: (value: unknown) => boolean];
@@ -14,11 +14,13 @@ const integerFrom = (min: number): Rule => [
 const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
   replay: [
     "the text that a failure prints, such as 'crash at worker#2'",
-    (value) => typeof value === 'string' && parseFaults(value) !== null,
+    (value) => typeof value === 'string' && parseFaults(value, 'test') !== null,
   ],
   faults: [
-    `an array with some of ${FAULT_KINDS.join(', ')}`,
-    (value) => Array.isArray(value) && value.length > 0 && value.every((kind) => FAULT_KINDS.includes(kind)),
+    `an array with some of ${kindsOf('test').join(', ')}; or '${FIRST_RELEASE}'`,
+    (value) =>
+      value === FIRST_RELEASE ||
+      (Array.isArray(value) && value.length > 0 && value.every((kind) => kindsOf('test').includes(kind))),
   ],
   combinations: integerFrom(0),
   seed: integerFrom(0),
@@ -32,7 +34,7 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
 };
 
 /** Throws a TypeError. Returns the faults of `replay`, or null if there is none. */
-export function checkOptions(test: unknown, options: ExploreOptions): readonly ProgramFault[] | null {
+export function checkOptions(test: unknown, options: ExploreOptions): readonly Fault[] | null {
   if (typeof test !== 'function' || typeof options !== 'object' || options === null)
     throw new TypeError('The call is: await explore(async (world) => { … }, options)');
   if (currentProgram.getStore() !== undefined) throw new TypeError('explore cannot be called inside a test that it runs.');
@@ -43,5 +45,5 @@ export function checkOptions(test: unknown, options: ExploreOptions): readonly P
     const [wanted, holds] = RULES[name as keyof ExploreOptions];
     if (value !== undefined && !holds(value)) throw new TypeError(`The option ${name} must be ${wanted}.`);
   }
-  return options.replay === undefined ? null : parseFaults(options.replay);
+  return options.replay === undefined ? null : parseFaults(options.replay, 'test');
 }

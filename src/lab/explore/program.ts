@@ -1,4 +1,5 @@
-import { AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { DelayQueue } from '../../base/delay-queue.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
@@ -12,7 +13,7 @@ import { currentProgram, type ProgramContext } from './globals.ts';
 import type { Row } from './journal.ts';
 import { ProgramTimers } from './program-timers.ts';
 import type { Site } from './source-line.ts';
-import { type CallPlan, type CallTracer, trace } from './traced-client.ts';
+import { type CallOrigin, type CallPlan, type CallTracer, trace } from './traced-client.ts';
 
 export type CreateClient = (options: ClientOptions) => ClusterClient;
 
@@ -20,7 +21,26 @@ export interface NumberedCall extends CallPlan {
   readonly number: number;
 }
 
+export interface SentRequest {
+  readonly node: string;
+  readonly method: string;
+  /** A fault may replace them before they are sent. */
+  params: object;
+  /** The calls that this request decides. Updates of one key can share a request. */
+  readonly decides: readonly NumberedCall[];
+  /** Absent if the client sends the request by itself, as it does a renewal. */
+  readonly origin: CallOrigin | undefined;
+}
+
+export interface ProgramFaults {
+  beforeCall(program: Program, call: NumberedCall): void;
+  beforeRequest(program: Program, request: SentRequest): void;
+  afterResult(program: Program, number: number, origin: CallOrigin): void;
+}
+
 export interface ProgramHost {
+  /** Null for the test itself. */
+  readonly faults: ProgramFaults | null;
   readonly cluster: SimCluster;
   readonly random: RandomSource;
   readonly createClient: CreateClient;
@@ -29,8 +49,6 @@ export interface ProgramHost {
   readonly defaultDeadlineMs?: number | undefined;
   nextNumber(): number;
   record(row: Partial<Row> & Pick<Row, 'text'>): void;
-  beforeCall(call: NumberedCall): void;
-  afterResult(number: number, site: Site): void;
   onError(error: unknown): void;
   onCrash(): void;
 }
@@ -41,12 +59,13 @@ interface Wait {
   readonly input?: string;
 }
 
-export type RequestTrap = (node: string, method: string, params: object) => void;
+const currentCall = new AsyncLocalStorage<CallOrigin>();
 
 /**
  * One process of a user's application, from its start to its crash: a simulated machine, the published client and virtual
  * timers. The run gives `client` to the user's code, and calls that code through `inContext`. Each call passes through `call` or
- * `receive`, which let the host inject faults before it and after its result, and hold it while the process is paused.
+ * `receive`, which let the host inject faults before it and after its result, and hold it while the process is paused. Every
+ * request of the client passes through the tap, whichever method has sent it.
  */
 export class Program implements ProgramContext, CallTracer {
   readonly name: string;
@@ -65,7 +84,9 @@ export class Program implements ProgramContext, CallTracer {
   longestLeaseMs = 0;
   readonly #host: ProgramHost;
   readonly #process: SimProcess;
-  #traps: { readonly call: NumberedCall; readonly trap: RequestTrap }[] = [];
+  /** The calls whose deciding request has not been sent yet. */
+  readonly #undecided = new Set<NumberedCall>();
+  #watchesLagUntil = 0;
   #pauses = 0;
 
   constructor(name: string, host: ProgramHost) {
@@ -117,9 +138,13 @@ export class Program implements ProgramContext, CallTracer {
     this.#host.onCrash();
   }
 
-  /** Calls `trap` when the request that decides the call is about to be sent. */
-  setTrap(call: NumberedCall, trap: RequestTrap): void {
-    this.#traps.push({ call, trap });
+  /** The events of the next `ms` arrive only at the end of that time. */
+  delayWatches(ms: number): void {
+    this.#watchesLagUntil = this.#process.clock.now() + ms;
+  }
+
+  within<T>(origin: CallOrigin, run: () => T): T {
+    return currentCall.run(origin, run);
   }
 
   noteWatch(coversAllKeys: boolean): void {
@@ -129,12 +154,13 @@ export class Program implements ProgramContext, CallTracer {
 
   async call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T> {
     const call = { ...plan, number: this.#host.nextNumber() };
-    if (this.isAlive) this.#host.beforeCall(call);
-    const result = this.#whenRunning(run);
+    if (this.isAlive) this.#host.faults?.beforeCall(this, call);
+    this.#undecided.add(call);
+    const result = this.#whenRunning(() => this.within(call, run));
     try {
       return await this.#await(call, result, describeResult, () => call.number);
     } finally {
-      this.#traps = this.#traps.filter((each) => each.call !== call);
+      this.#undecided.delete(call);
     }
   }
 
@@ -157,7 +183,7 @@ export class Program implements ProgramContext, CallTracer {
     if (!this.isAlive) return;
     const number = numberOf();
     this.#host.record({ text, input, site, call: number, result });
-    this.#host.afterResult(number, site);
+    this.#host.faults?.afterResult(this, number, { text, site });
   }
 
   async #await<T>(wait: Wait, outcome: Promise<T>, describe: (value: T) => string, numberOf: () => number): Promise<T> {
@@ -178,8 +204,20 @@ export class Program implements ProgramContext, CallTracer {
         this.inContext(() => run(...args));
     const after = (ms: number, run: () => void): (() => void) => runtime.clock.after(ms, bound(run));
     const tapped = withTap(this.machine.dial, this.#tap);
-    const dial: NodeDialer = (options) =>
-      tapped({ ...options, onNotification: bound(options.onNotification), onClose: bound(options.onClose) });
+    const dial: NodeDialer = (options) => {
+      const lagging = new DelayQueue(runtime.clock);
+      const notify = bound(options.onNotification);
+      const onNotification = (method: string, params: unknown): void => {
+        const lagMs = this.#watchesLagUntil - runtime.clock.now();
+        if (method === 'kv.event' && (lagMs > 0 || lagging.length > 0)) lagging.add(lagMs, 0, () => notify(method, params));
+        else notify(method, params);
+      };
+      const onClose = bound(() => {
+        lagging.clear();
+        options.onClose();
+      });
+      return tapped({ ...options, onNotification, onClose });
+    };
     return this.#host.createClient({
       endpoints,
       token: SIM_TOKENS.client,
@@ -194,9 +232,12 @@ export class Program implements ProgramContext, CallTracer {
   readonly #tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
     const { key, ttlMs } = Object(params);
     if (method === 'lease.grant') this.longestLeaseMs = Math.max(this.longestLeaseMs, ttlMs);
-    const sprung = this.#traps.filter(({ call }) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key));
-    if (sprung.length > 0) this.#traps = this.#traps.filter((each) => !sprung.includes(each));
-    for (const { trap } of sprung) trap(node, method, params);
-    return send(method, params, timeoutMs);
+    const decides = [...this.#undecided].filter(
+      (call) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key),
+    );
+    for (const call of decides) this.#undecided.delete(call);
+    const request = { node, method, params, decides, origin: currentCall.getStore() };
+    if (this.isAlive) this.#host.faults?.beforeRequest(this, request);
+    return send(method, request.params, timeoutMs);
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Saves a run as a scenario for the debugger. The user's code cannot run there. So the scenario narrates the calls, and repeats
+ * Saves a run for the debugger. The user's code cannot run there. So the file narrates the calls, and repeats
  * on a new cluster what they did to the keys and to the leader.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { sourceLineOf } from './source-line.ts';
 /** The debugger plays a whole file before it opens. */
 const MAX_COMMANDS = 300;
 
-export function toScenario({ commands, rows }: Journal, verdict: string): string {
+export function formatSavedRun({ commands, rows }: Journal, verdict: string): string {
   const say = (text: string): string => `say ${escapeForTerminal(text.replace(/\s+/g, ' ').trim())}`;
   const shown = new Set(selectRows(rows));
   const commandsBefore = Map.groupBy(commands.slice(0, MAX_COMMANDS), ({ before }) => before);
@@ -28,6 +28,7 @@ export function toScenario({ commands, rows }: Journal, verdict: string): string
   const cut = commands.length > MAX_COMMANDS ? [say(`Only the first ${MAX_COMMANDS} changes were repeated.`)] : [];
   const lines = [
     '# A failure that explore has found',
+    '# Open it with raftkv-tui debug. It states no expected output, so it is not a test for raftkv-tui scenario.',
     `cluster ${NODES}`,
     ...story,
     ...linesBefore(rows.length),
@@ -38,7 +39,7 @@ export function toScenario({ commands, rows }: Journal, verdict: string): string
 }
 
 /** Returns the path. Without a `file`, it is in a new temporary folder. */
-export function saveScenario(text: string, file: string | undefined): string {
+export function saveRun(text: string, file: string | undefined): string {
   const path = file === undefined ? join(mkdtempSync(join(tmpdir(), 'raftkv-explore-')), 'failure.txt') : resolve(file);
   writeFileSync(path, text);
   return path;

@@ -2,7 +2,7 @@
 import { isAbsolute, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** A captured stack. It is formatted only when a report reads it. */
+/** A captured stack. It is formatted only when it is read. */
 export interface Site {
   readonly stack?: string | undefined;
 }
@@ -17,9 +17,18 @@ export function captureSite(callee: (...args: never[]) => unknown): Site {
 const FRAME = /^\s+at (?:.* \(|async )?(.+?):(\d+):\d+\)?$/;
 const OWN_FILE = /^node:|[\\/](?:src[\\/]lab[\\/]explore|dist[\\/]lib)[\\/]/;
 
+const knownLines = new WeakMap<Site, string>();
+
 /** For example `queue.js:19`. A frame in the user's own files is preferred to one in a package. Empty if there is none. */
 export function sourceLineOf(site: Site | null): string {
-  const frames = (site?.stack ?? '').split('\n').flatMap((text) => {
+  if (site === null) return '';
+  const line = knownLines.get(site) ?? findSourceLine(site.stack ?? '');
+  knownLines.set(site, line);
+  return line;
+}
+
+function findSourceLine(stack: string): string {
+  const frames = stack.split('\n').flatMap((text) => {
     const [, file, line] = FRAME.exec(text) ?? [];
     return file === undefined || OWN_FILE.test(file) ? [] : [{ file, line }];
   });

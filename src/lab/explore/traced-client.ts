@@ -10,20 +10,28 @@ import { describeCall, describeResult, stringifyArguments } from './call-text.ts
 import { captureSite, type Site } from './source-line.ts';
 import { noteIfAborted } from './store-errors.ts';
 
-export interface CallPlan {
+/** The use of a method by the program, to which requests and results belong. */
+export interface CallOrigin {
   readonly text: string;
-  readonly input: string;
   readonly site: Site;
-  /** The methods of the request that decides the call. A fault of requests waits for the first of them. */
+  readonly deadlineMs?: number | undefined;
+  /** The node that the caller has chosen. */
+  readonly node?: string | undefined;
+}
+
+export interface CallPlan extends CallOrigin {
+  readonly input: string;
+  /** The first request with one of these methods decides the call, and shares its number in a replay line. */
   readonly requests: readonly string[];
   readonly isWrite: boolean;
   readonly key?: string | undefined;
-  readonly deadlineMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface CallTracer {
-  /** Runs a call that sends requests. */
+  /** Attributes the requests that `run` causes to `origin`. */
+  within<T>(origin: CallOrigin, run: () => T): T;
+  /** Runs a call that has a number. */
   call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T>;
   /** Waits for something that the program receives, such as the event of a watch. It gets its number when it arrives. */
   receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T>;
@@ -41,6 +49,7 @@ const REVOKE = ['lease.revoke'];
 const named = (requests: readonly string[], names: string): [string, readonly string[]][] =>
   names.split(' ').map((name) => [name, requests]);
 
+/** The calls that have a number. Users keep these numbers in replay lines. Faults strike the requests of other methods too. */
 const REQUESTS = new Map([
   ...named(READS, 'get getBytes range history mirror leader keepLeasesAlive leaseTimeToLive listLeases'),
   ...named(WRITES, 'put delete cas transaction deleteRange update compact lock tryLock campaign lead retryUnknown'),
@@ -70,13 +79,15 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
   if (name === 'election') return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
   const requests = REQUESTS.get(name);
   const isStream = ['watch', 'observe', 'entries'].includes(name);
-  if (requests === undefined && !isStream) return method;
   return function traced(...args: unknown[]): unknown {
     const [site, text, [first]] = [captureSite(traced), describeCall(name, [...subject, ...args]), args];
     if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     if (name === 'mirror') tracer.noteWatch(first === '');
-    if (name === 'watch') return traceWatch(text, site, tracer, method, args);
-    if (requests === undefined) return traceStream(text, site, tracer, method(...args));
+    const { node, signal } = Object(args.at(-1));
+    const origin = { text, site, node, deadlineMs: deadlineIn(args) };
+    if (name === 'watch') return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
+    if (isStream) return traceStream(origin, tracer, method(...args));
+    if (requests === undefined) return tracer.within(origin, () => method(...args));
     const [, work] = args;
     if (name === 'mirror') args[1] = traceChanges(text, site, tracer, args[1]);
     if (name === 'lead' && typeof work === 'function') {
@@ -84,16 +95,7 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
     }
     const key = ON_ONE_KEY.includes(name) ? String(first) : undefined;
-    const plan = {
-      text,
-      input: stringifyArguments(args),
-      site,
-      requests,
-      isWrite: requests !== READS,
-      key,
-      deadlineMs: deadlineIn(args),
-      signal: Object(args.at(-1)).signal,
-    };
+    const plan = { ...origin, input: stringifyArguments(args), requests, isWrite: requests !== READS, key, signal };
     return traceCall(plan, tracer, () => method(...args), name === 'campaign' ? subject : args.slice(0, 1));
   };
 }
@@ -140,30 +142,31 @@ function traceChanges(text: string, site: Site, tracer: CallTracer, options: unk
 }
 
 /** The start of a watch counts as a result, so that faults can strike before its first event. */
-function traceWatch(text: string, site: Site, tracer: CallTracer, watch: Method, args: readonly unknown[]): unknown {
+function traceWatch(origin: CallOrigin, tracer: CallTracer, watch: Method, args: readonly unknown[]): unknown {
   const [query, options = {}, ...rest] = args;
   const { onStart } = Object(options);
   // The client refuses these arguments.
   if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) return watch(...args);
   let hasStarted = false;
   const noteStart = (node: string, revision: number): void => {
-    if (!hasStarted) void tracer.receive(text, site, Promise.resolve(), () => `started at revision ${revision}`);
+    if (!hasStarted) void tracer.receive(origin.text, origin.site, Promise.resolve(), () => `started at revision ${revision}`);
     hasStarted = true;
     onStart?.(node, revision);
   };
-  return traceStream(text, site, tracer, watch(query, { ...options, onStart: noteStart }, ...rest));
+  return traceStream(origin, tracer, watch(query, { ...options, onStart: noteStart }, ...rest));
 }
 
-function traceStream(
-  text: string,
-  site: Site,
-  tracer: CallTracer,
-  stream: AsyncIterable<unknown>,
-): AsyncIterableIterator<unknown> {
+function traceStream(origin: CallOrigin, tracer: CallTracer, stream: AsyncIterable<unknown>): AsyncIterableIterator<unknown> {
   const iterator = stream[Symbol.asyncIterator]();
   const describe = ({ done, value }: IteratorResult<unknown>): string => (done === true ? 'ended' : describeResult(value));
   return {
-    next: () => tracer.receive(text, site, iterator.next(), describe),
+    next: () =>
+      tracer.receive(
+        origin.text,
+        origin.site,
+        tracer.within(origin, () => iterator.next()),
+        describe,
+      ),
     return: async (value) => (await iterator.return?.(value)) ?? { done: true, value },
     throw: (error) => iterator.throw?.(error) ?? Promise.reject(error),
     [Symbol.asyncIterator]() {

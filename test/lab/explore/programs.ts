@@ -1,4 +1,4 @@
-/** Eight small programs with bugs that users of such stores report. Each has a naive and a careful form. */
+/** Small programs with bugs that users of such stores report. Each has a naive and a careful form. */
 import assert from 'node:assert/strict';
 import { type RaftKvClient, RpcError } from '../../../src/cli/client-library.ts';
 import type { World } from '../../../src/cli/testing/testing-library.ts';
@@ -138,6 +138,59 @@ const unreleasedLock: Test = async (world, isCareful) => {
   await Promise.all([report('job-a'), report('job-b')]);
 };
 
+const repeatedMail: Test = async (world, isCareful) => {
+  // The mail service drops a mail whose id it has seen.
+  const mails = new Set<string>();
+  await world.spawn('mailer', async (client) => {
+    if ((await read(client, 'sent')) !== undefined) return;
+    mails.add(isCareful ? 'order/7' : crypto.randomUUID());
+    await client.put('sent', 'yes');
+  });
+  assert.ok(mails.size <= 1, 'the mail was sent twice');
+};
+
+const staleRead: Test = async (world, isCareful) => {
+  for (const access of ['granted', 'revoked']) await world.client().put('access', access);
+  await world.client().put('other', '');
+  await world.sleep(1_000);
+  const found = await world.spawn('door', (client) =>
+    client.get('access', { consistency: isCareful ? 'linearizable' : 'stale' }),
+  );
+  assert.notEqual(found?.kv?.value, 'granted');
+};
+
+const laggingMirror: Test = async (world, isCareful) => {
+  await world.spawn('admin', async (client) => {
+    const mirror = await client.mirror('users/');
+    const { revision } = await client.put('users/ann', '');
+    do await world.sleep(1_000);
+    while (isCareful && mirror.revision < revision);
+    assert.equal([...mirror].length, 1);
+  });
+};
+
+const swallowedError: Test = async (world, isCareful) => {
+  const isSaved = await world.spawn('saver', async (client) => {
+    for (let attempt = 0; attempt < 5; attempt += 1) if (await client.put('k', 'v').catch(() => null)) return true;
+    return !isCareful;
+  });
+  if (isSaved === true) assert.equal(await read(world.client(), 'k'), 'v');
+};
+
+const emptyListing: Test = async (world, isCareful) => {
+  await world.client().put('users/ann', '');
+  const count = await world.spawn('census', async (client) => {
+    let users = 0;
+    try {
+      for await (const _ of client.entries('users/')) users += 1;
+    } catch (error) {
+      if (isCareful) throw error;
+    }
+    return users;
+  });
+  assert.notEqual(count, 0);
+};
+
 export const PROGRAMS: Readonly<Record<string, Test>> = {
   'a repeated write': repeatedWrite,
   'a missing fence': missingFence,
@@ -146,5 +199,10 @@ export const PROGRAMS: Readonly<Record<string, Test>> = {
   'a watch that dies at a compaction': compactedWatch,
   'two leaders': twoLeaders,
   'a lost update': lostUpdate,
+  'a mail that is sent twice': repeatedMail,
+  'a stale read that decides': staleRead,
+  'a mirror that is taken to be current': laggingMirror,
+  'an error that is swallowed after the last attempt': swallowedError,
+  'a failed listing that is taken for an empty one': emptyListing,
   'a lock that is never released': unreleasedLock,
 };
