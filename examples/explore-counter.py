@@ -3,6 +3,7 @@
 # With the argument `careful`, it marks the visit in the same transaction, and passes.
 import os
 import sys
+import time
 
 import etcd3
 
@@ -20,13 +21,17 @@ def count(visit):
     return etcd.transaction([txn.mod('visits') == (meta.mod_revision if meta else 0)], steps, [])[0]
 
 
-for attempt in range(5):
-    try:
-        if count('visit/1'):
-            break
-    except etcd3.exceptions.Etcd3Exception as error:
-        print('trying again after', type(error).__name__)
+def repeat_until_done(work):
+    while True:
+        try:
+            if result := work():
+                return result
+        except etcd3.exceptions.Etcd3Exception as error:
+            print('trying again after', type(error).__name__)
+            time.sleep(0.1)
 
-visits = etcd.get('visits')[0].decode()
+
+repeat_until_done(lambda: count('visit/1'))
+visits = repeat_until_done(lambda: etcd.get('visits'))[0].decode()
 print('visits:', visits)
 sys.exit(0 if visits == '1' else 1)

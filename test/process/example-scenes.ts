@@ -213,14 +213,16 @@ const LESSONS: Scene = {
     },
     {
       lines: /^explore /,
-      // These stand for the reader's programs. `go` makes three writes, and the others one. None minds a lost reply.
+      // These stand for the reader's programs. `go` makes three writes, and the others one. None minds a fault.
       before: String.raw`
         echo '#!/bin/sh
         [ "$1" = test ] && count=3 || count=1
         for write in $(seq $count); do
           curl -s --noproxy "*" -m 0.5 "${'$'}{ETCDCTL_ENDPOINTS:?}/v3/kv/put" -d "{\"key\": \"YQ==\"}" || true
-        done' >../bin/go
-        chmod +x ../bin/go && ln -s go ../bin/python3`,
+        done
+        touch "$RAFTKV_HOME/served"' >../bin/go
+        echo 'until test -e "$RAFTKV_HOME/served"; do sleep 0.1; done' >drive
+        chmod +x drive ../bin/go && ln -s go ../bin/python3`,
     },
     { lines: /^(simulate|torture)\b/ },
   ],

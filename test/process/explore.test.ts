@@ -38,6 +38,6 @@ it.runIf(RUNS_FULL_SEARCHES).each([
   expect(stdout).toMatch(new RegExp(`^ok 1 - .*${title}$`, 'm'));
 });
 
-it('does not pass a command that makes no write', { timeout: 120_000 }, async () => {
+it('does not pass a command that makes no request', { timeout: 120_000 }, async () => {
   expect(await explore('--', 'true')).toMatchObject({ status: 1, json: { verdict: 'unusable', runs: 1, writes: [] } });
 });

@@ -1,127 +1,192 @@
-/** One run of a command on a new cluster of real processes, with at most one lost reply. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { quoteConsoleShellWord } from '../../base/text/quote.ts';
-import { UsageError } from '../../base/usage-error.ts';
+/** One run of a command on a new cluster of real processes. */
+import { asNodeId } from '../../base/brand.ts';
 import { pause } from '../../base/wait.ts';
-import type { ClientList } from '../../ops/cluster/driver.ts';
-import { readActiveFaults, readMatchedWrites } from '../../ops/cluster/faults/ledger.ts';
-import { trySignal } from '../../ops/cluster/processes/process-table.ts';
-import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
-import { startCluster, type TestCluster } from '../testing/testing-library.ts';
+import type { FaultSchedule } from '../../lab/explore/fault-schedule.ts';
+import type { Fault } from '../../lab/explore/faults.ts';
+import { findCluster } from '../../ops/cluster/files/find-cluster.ts';
+import { createLocalClusterClient } from '../../ops/cluster/local-client.ts';
+import { startCluster } from '../testing/testing-library.ts';
+import { type DriverEndpoint, openDriverEndpoint } from './driver-endpoint.ts';
+import { type RecordedRequest, RequestInjector, type RequestInjectorOptions } from './request-injector.ts';
+import { type ProcessOutcome, StepProcess } from './step-process.ts';
 
-const POLL_MS = 25;
-/** A process that has left the command's group may keep the pipes open. */
-const DRAIN_MS = 500;
-const KEPT_OUTPUT_LENGTH = 4_000;
+const RESTART_MS = 200;
+/** A service gets this long to reconnect between its last fault and the check. */
+const RECONNECT_MS = 3_000;
+/** A driver that does not use ETCDCTL_ENDPOINTS is known by this client name. */
+const DRIVER_NAME = 'explore-driver';
 
 export interface TrialSetting {
   readonly command: readonly string[];
-  /** Lines of shell code. */
+  /** Lines of shell code. With a driver, the command is a service. */
   readonly setup: string | null;
+  readonly driver: string | null;
   readonly check: string | null;
   readonly prefix: string | null;
+  readonly restart: boolean;
+  /** The exit codes with which the program may give up after a fault. */
+  readonly allowExit: readonly number[] | null;
   readonly nodes: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-export interface ProcessOutcome {
-  readonly step: 'setup' | 'command' | 'check';
-  /** Null if the process was ended by a signal, or did not finish in time. */
-  readonly exitCode: number | null;
-  readonly timedOut: boolean;
-  /** The end of standard output and standard error. */
-  readonly output: string;
-}
-
-export interface Trial {
-  readonly writes: readonly string[];
-  /** The steps that have run. */
+export interface TrialResult {
+  readonly schedule: FaultSchedule;
+  readonly requests: readonly RecordedRequest[];
+  readonly writes: readonly RecordedRequest[];
+  /** The processes that have run, in the order of their starts. */
   readonly steps: readonly ProcessOutcome[];
   readonly failed: ProcessOutcome | null;
+  /** Whether the program has ended with an error that is allowed. */
+  readonly hasGivenUp: boolean;
 }
 
-/** `nth` is the write whose reply is lost; null for none. */
-export async function runTrial(setting: TrialSetting, nth: number | null): Promise<Trial> {
-  const { check, command, nodes, prefix, setup } = setting;
-  await using cluster = await startCluster({ nodes, etcdApi: 'no-login' });
+export interface TrialCluster extends Pick<RequestInjectorOptions, 'admin' | 'nodes'> {
+  readonly env: NodeJS.ProcessEnv;
+}
+
+export async function runTrial(setting: TrialSetting, faults: readonly Fault[]): Promise<TrialResult> {
+  setting.signal.throwIfAborted();
+  await using cluster = await startCluster({ nodes: setting.nodes, etcdApi: 'no-login' });
   // The user's own variables would add a login or a certificate of another cluster.
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('ETCDCTL_'));
   const env = { ...Object.fromEntries(inherited), ...(await cluster.etcdEnv()), RAFTKV_HOME: cluster.home };
-  const steps: ProcessOutcome[] = [];
-  const run = async (step: ProcessOutcome['step'], words: readonly string[]): Promise<ProcessOutcome> => {
-    const outcome = { step, ...(await runProcess(words, env, setting)) };
-    steps.push(outcome);
-    return outcome;
-  };
-  const prepared = setup === null ? null : await run('setup', ['sh', '-c', setup]);
-  if (prepared !== null && prepared.exitCode !== 0) return { writes: [], steps, failed: prepared };
-
-  const loseReply = async (number: number): Promise<number> => {
-    const selection = prefix === null ? '' : ` --prefix ${quoteConsoleShellWord(prefix)}`;
-    return Object((await cluster.run(`fault lose-reply --nth ${number}${selection}`)).json).fault;
-  };
-  // A fault that waits for its last possible write records all earlier ones.
-  const recorder = await loseReply(MAX_WRITE_NUMBER);
-  const fault = nth === null ? null : await loseReply(nth);
-  const ended = new AbortController();
-  const [main] = await Promise.all([
-    run('command', command).finally(() => ended.abort()),
-    fault !== null && endWaitEarly(cluster, fault, ended.signal),
-  ]);
-  const writes = await readMatchedWrites(cluster.dir, recorder);
-  if (check === null || main.timedOut || (nth === null && main.exitCode !== 0))
-    return { writes, steps, failed: main.exitCode === 0 ? null : main };
-  await cluster.fault('heal');
-  const checked = await run('check', ['sh', '-c', check]);
-  return { writes, steps, failed: checked.exitCode === 0 ? null : checked };
+  const { dir, file } = await findCluster({ home: cluster.home });
+  const admin = await createLocalClusterClient(dir, file, 'admin');
+  try {
+    return await new Trial(setting, faults, { admin, env, nodes: file.nodes.map(({ id }) => asNodeId(id)) }).run();
+  } finally {
+    admin.close();
+  }
 }
 
-/**
- * Ends the fault once it has struck, so that a client of etcd's API gets its timeout at once. The client of this store would
- * instead repeat the write safely, so it is left to wait for its deadline.
- */
-async function endWaitEarly(cluster: TestCluster, fault: number, ended: AbortSignal): Promise<void> {
-  const hasStruck = async (): Promise<boolean> =>
-    (await readActiveFaults(cluster.dir)).some(({ id, lostReplies = 0 }) => id === fault && lostReplies > 0);
-  while (!ended.aborted && !(await hasStruck())) await pause(POLL_MS, ended);
-  if (ended.aborted) return;
-  const { clients } = (await cluster.run('clients')).json as ClientList;
-  if (!clients.some(({ ports }) => ports.includes('json-rpc'))) await cluster.fault(`heal ${fault}`);
-}
+/** Runs the setup, then the command and its driver under faults, and then the check. A service runs until after the check. */
+export class Trial {
+  readonly #setting: TrialSetting;
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #injector: RequestInjector;
+  readonly #processes: StepProcess[] = [];
+  #command: StepProcess | null = null;
+  #driverEndpoint: DriverEndpoint | null = null;
+  #hasGivenUp = false;
+  #isOver = false;
 
-/** The process gets a group of its own, which is ended with it. */
-async function runProcess(
-  [file = '', ...args]: readonly string[],
-  env: NodeJS.ProcessEnv,
-  { signal, timeoutMs }: TrialSetting,
-): Promise<Omit<ProcessOutcome, 'step'>> {
-  signal.throwIfAborted();
-  const child = spawn(file, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  await once(child, 'spawn').catch((error: unknown) => {
-    const shell = file.includes(' ') ? "; for a line of shell code, write -- sh -c 'LINE'" : '';
-    const next = systemErrorCodeOf(error) === 'ENOENT' ? `there is no such program${shell}` : errorMessageOf(error);
-    throw new UsageError(`cannot run ${file}`, { next });
-  });
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text: string) => {
-      output = (output + text).slice(-KEPT_OUTPUT_LENGTH);
+  constructor(setting: TrialSetting, faults: readonly Fault[], { env, ...cluster }: TrialCluster) {
+    this.#setting = setting;
+    this.#env = env;
+    this.#injector = new RequestInjector({
+      ...cluster,
+      faults,
+      prefix: setting.prefix,
+      isExempt: ({ client, etcdClientPort }) =>
+        client === DRIVER_NAME || this.#driverEndpoint?.clientPorts.has(etcdClientPort ?? -1) === true,
+      crash: setting.restart ? async () => this.#command?.end('crash') : null,
     });
   }
-  const killGroup = (): void => void (child.pid !== undefined && trySignal(-child.pid, 'SIGKILL'));
-  const drained = new AbortController();
-  child.once('close', () => drained.abort());
-  const timeout = AbortSignal.timeout(timeoutMs);
-  for (const each of [signal, timeout]) each.addEventListener('abort', killGroup);
-  await once(child, 'exit');
-  for (const each of [signal, timeout]) each.removeEventListener('abort', killGroup);
-  const timedOut = timeout.aborted && child.exitCode === null;
-  killGroup();
-  await pause(DRAIN_MS, drained.signal);
-  for (const stream of [child.stdout, child.stderr]) stream.destroy();
-  signal.throwIfAborted();
-  return { exitCode: child.exitCode, timedOut, output };
+
+  async run(): Promise<TrialResult> {
+    const failed = await this.#runSteps().finally(() => this.#cleanUp());
+    this.#setting.signal.throwIfAborted();
+    const { requests, schedule, writes } = this.#injector;
+    const steps = await Promise.all(this.#processes.map(({ outcome }) => outcome));
+    return { requests, schedule, writes, steps, failed, hasGivenUp: this.#hasGivenUp };
+  }
+
+  /** Resolves with the step that has failed. */
+  async #runSteps(): Promise<ProcessOutcome | null> {
+    const { check, driver, setup } = this.#setting;
+    const prepared = setup === null ? null : await this.#finish(this.#start('setup', ['sh', '-c', setup]));
+    if (prepared !== null && prepared.exitCode !== 0) return prepared;
+    await this.#injector.start();
+    const main = await (driver === null ? this.#supervise() : this.#drive(driver));
+    if (main.exitCode !== 0 && !this.#mayGiveUp(main)) return main;
+    this.#hasGivenUp ||= main.exitCode !== 0;
+    if (check === null) return null;
+    await this.#injector.stop();
+    const checked = await this.#finish(
+      this.#start('check', ['sh', '-c', check], { RAFTKV_EXIT_CODE: String(main.exitCode ?? '') }),
+    );
+    return checked.exitCode === 0 ? null : checked;
+  }
+
+  /** Runs the command, and again after a crash. A service is also started again after it has given up. */
+  async #supervise(): Promise<ProcessOutcome> {
+    const { command, driver, restart } = this.#setting;
+    for (;;) {
+      const running = this.#start('command', command);
+      this.#command = running;
+      const outcome = await (driver === null ? this.#finish(running) : running.outcome);
+      const givesUp =
+        driver !== null && restart && running.endedBy === null && outcome.exitCode !== 0 && this.#mayGiveUp(outcome);
+      if (running.endedBy !== 'crash' && !givesUp) return outcome;
+      this.#hasGivenUp ||= givesUp;
+      await running.end('crash');
+      await pause(RESTART_MS);
+      if (this.#isOver) return outcome;
+    }
+  }
+
+  /** Resolves with the outcome of the driver, or with that of the service if it ends with an error first. */
+  async #drive(line: string): Promise<ProcessOutcome> {
+    const [target = ''] = (this.#env['ETCDCTL_ENDPOINTS'] ?? '').split(',');
+    this.#driverEndpoint = await openDriverEndpoint(target);
+    const driver = this.#start('driver', ['sh', '-c', line], { ETCDCTL_ENDPOINTS: this.#driverEndpoint.address });
+    const served = this.#supervise();
+    const driven = this.#finish(driver).then(async (outcome) => {
+      this.#injector.schedule.isDisarmed = true;
+      if (outcome.exitCode === 0) await this.#letServiceRecover();
+      return outcome;
+    });
+    const first = await Promise.race([driven, served.then((outcome) => (outcome.exitCode === 0 ? driven : outcome))]);
+    await driver.end('stop');
+    return first;
+  }
+
+  async #letServiceRecover(): Promise<void> {
+    const { check, signal } = this.#setting;
+    const { quietAt, schedule } = this.#injector;
+    const lastHit = schedule.hits.at(-1);
+    if (check === null || lastHit === undefined) return;
+    await pause(Math.max(quietAt, lastHit.atMs) + RECONNECT_MS - performance.now(), signal);
+  }
+
+  #mayGiveUp({ exitCode, step, timedOut }: ProcessOutcome): boolean {
+    const { allowExit, check } = this.#setting;
+    if (timedOut || this.#injector.schedule.hits.length === 0) return false;
+    return allowExit === null ? check !== null && step === 'command' : allowExit.some((code) => code === exitCode);
+  }
+
+  #start(step: ProcessOutcome['step'], words: readonly string[], env: NodeJS.ProcessEnv = {}): StepProcess {
+    this.#setting.signal.throwIfAborted();
+    const started = new StepProcess(step, words, { ...this.#env, ...env });
+    this.#processes.push(started);
+    return started;
+  }
+
+  /** Waits for a process. Its time limit counts from the end of the last fault. */
+  async #finish(running: StepProcess): Promise<ProcessOutcome> {
+    const { signal, timeoutMs } = this.#setting;
+    const ended = new AbortController();
+    const either = AbortSignal.any([signal, ended.signal]);
+    const startedAt = performance.now();
+    const leftMs = (): number => Math.max(startedAt, this.#injector.quietAt) + timeoutMs - performance.now();
+    const limit = async (): Promise<void> => {
+      while (!either.aborted && leftMs() > 0) await pause(leftMs(), either);
+      if (running.isRunning) await running.end('timeout');
+    };
+    const [outcome] = await Promise.all([running.outcome.finally(() => ended.abort()), limit()]);
+    return outcome;
+  }
+
+  async #cleanUp(): Promise<void> {
+    this.#isOver = true;
+    try {
+      await this.#injector.stop();
+    } finally {
+      const isService = (each: StepProcess): boolean => each === this.#command && this.#setting.driver !== null;
+      await Promise.all(this.#processes.filter((each) => each.isRunning || isService(each)).map((each) => each.end('stop')));
+      this.#driverEndpoint?.[Symbol.dispose]();
+    }
+  }
 }

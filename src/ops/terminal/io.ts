@@ -10,6 +10,7 @@ export interface TextSink {
   once(event: 'drain', listener: () => void): unknown;
   readonly isTTY?: boolean;
   readonly columns?: number;
+  readonly rows?: number;
 }
 
 /** Selects a local cluster by name, one on several machines by its `init` folder, or any by its URLs. */

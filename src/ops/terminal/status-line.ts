@@ -5,7 +5,7 @@ import type { TextSink } from './io.ts';
 export class StatusLine {
   readonly #sink: TextSink;
   readonly #quiet: boolean;
-  #open = false;
+  #shownLines = 0;
 
   constructor(sink: TextSink, quiet: boolean) {
     this.#sink = sink;
@@ -16,19 +16,26 @@ export class StatusLine {
     return this.#sink.isTTY === true && !this.#quiet;
   }
 
-  show(text: string): void {
+  /** Only a terminal shows the lines `above`, and only as many as fit. */
+  show(text: string, above: readonly string[] = []): void {
     if (this.#quiet) return;
     if (!this.isLive) {
       this.#sink.write(`${escapeForTerminal(text)}\n`);
       return;
     }
     const width = Math.max(20, (this.#sink.columns ?? 80) - 1);
-    this.#sink.write(`\r\x1b[K${escapeForTerminal(text).slice(0, width)}`);
-    this.#open = true;
+    const lines = [...above.slice(0, Math.max(0, (this.#sink.rows || 24) - 2)), text];
+    const fitted = lines.map((line) => escapeForTerminal(line).slice(0, width));
+    this.#sink.write(this.#erasure + fitted.join('\n'));
+    this.#shownLines = lines.length;
   }
 
   end(): void {
-    if (this.#open) this.#sink.write('\r\x1b[K');
-    this.#open = false;
+    if (this.#shownLines > 0) this.#sink.write(this.#erasure);
+    this.#shownLines = 0;
+  }
+
+  get #erasure(): string {
+    return `\r\x1b[K${'\x1b[A\x1b[K'.repeat(Math.max(0, this.#shownLines - 1))}`;
   }
 }

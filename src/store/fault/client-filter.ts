@@ -31,7 +31,7 @@ export class ClientFilter {
     this.#taken = new Map(rules.map(({ id }) => [id, this.#taken.get(id) ?? 0]));
     this.#seeded = new Map(
       rules.flatMap((rule) =>
-        rule.effect === 'cut' || rule.seed === undefined
+        !('seed' in rule) || rule.seed === undefined
           ? []
           : [[rule.id, this.#seeded.get(rule.id) ?? createSeededRandom(rule.seed)]],
       ),
@@ -40,18 +40,18 @@ export class ClientFilter {
     this.onChange();
   }
 
-  has(client: string, effect: ClientFault['effect'], direction?: ClientDirection): boolean {
+  has(client: string, effect: ClientFault['effect'], direction?: ClientDirection, connection?: number): boolean {
     return this.#rules.some(
       (rule) =>
-        appliesTo(rule, client) &&
+        appliesTo(rule, client, connection) &&
         rule.effect === effect &&
-        (rule.effect === 'lose-reply' ? this.#hasBegun(rule) : rule.direction === direction),
+        (rule.effect === 'lose-reply' ? this.#hasBegun(rule) : rule.effect === 'hold' || rule.direction === direction),
     );
   }
 
   /** Unlike `has`, this includes a rule that still counts the writes before its `nth`. */
   mayLoseReplies(client: string): boolean {
-    return this.#rules.some((rule) => rule.effect === 'lose-reply' && appliesTo(rule, client));
+    return this.#rules.some((rule) => (rule.effect === 'lose-reply' || rule.effect === 'hold') && appliesTo(rule, client));
   }
 
   /** A rule that still waits for its `nth` write has lost no reply, so no caller waits for its end. */
@@ -60,9 +60,9 @@ export class ClientFilter {
   }
 
   /** Draws the delay of one message. The delays of several rules add up. */
-  delayMs(client: string, direction: ClientDirection): number {
+  delayMs(client: string, direction: ClientDirection, connection?: number): number {
     return this.#rules.reduce((sum, rule) => {
-      if (rule.effect !== 'delay' || rule.direction !== direction || !appliesTo(rule, client)) return sum;
+      if (rule.effect !== 'delay' || rule.direction !== direction || !appliesTo(rule, client, connection)) return sum;
       const [least, most] = rule.delayMs;
       return sum + least + this.#draw(rule) * (most - least);
     }, 0);
@@ -94,7 +94,10 @@ export class ClientFilter {
   }
 }
 
-const appliesTo = (rule: ClientFault, client: string): boolean => rule.client === null || rule.client === client;
+function appliesTo(rule: ClientFault, client: string, connection?: number): boolean {
+  if ('connection' in rule && rule.connection !== undefined && rule.connection !== connection) return false;
+  return rule.client === null || rule.client === client;
+}
 
 function selects({ method, prefix }: LoseReplyRule, write: ClientWrite): boolean {
   if (method !== undefined && method !== write.method) return false;

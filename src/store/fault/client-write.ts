@@ -27,7 +27,7 @@ const MAX_NAMED_KEYS = 3;
 const MAX_NAMED_KEY_LENGTH = 64;
 
 /** For example `txn orders/7, stock/3 by billing`. */
-export function describeWrite(client: string, { method, keys }: ClientWrite): string {
+export function describeWrite(client: string, { method, keys }: Pick<ClientWrite, 'keys'> & { readonly method: string }): string {
   const distinct = [...new Set(keys)];
   const named = distinct
     .slice(0, MAX_NAMED_KEYS)

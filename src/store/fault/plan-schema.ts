@@ -68,9 +68,12 @@ export const clientFaultSchema = lazyValue(() => {
     /** The first of the matching writes that is hit, counted from 1 on all nodes together. It needs a `count`. */
     nth: z.int().min(1).max(MAX_WRITE_NUMBER).optional(),
   };
+  // Release 0.5.0 rejects this field and the effect `hold`. Only `explore` sets them, on its own nodes, and never in a file.
+  const connection = nonNegativeIntSchema.optional();
   return z.discriminatedUnion('effect', [
-    z.strictObject({ ...scope, effect: z.literal('cut'), direction }),
-    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span(), seed }),
+    z.strictObject({ ...scope, effect: z.literal('cut'), direction, connection }),
+    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span(), seed, connection }),
+    z.strictObject({ ...scope, effect: z.literal('hold') }),
     // Loses a share of the replies to committed writes, at most `count` on all nodes together.
     z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count, seed, ...selection }),
   ]);
@@ -127,6 +130,7 @@ export const activeFaultRulesSchema = lazyValue(() =>
       '`links` holds {from, to, drop, delayMs, duplicate, only?, until}: node ids or "*"; probabilities; [least, most] ms; a kind of message; ms since 1970 or null. ' +
         `\`disks\` holds ${describeRules('disk')}. \`clocks\` holds ${describeRules('clock')}. ` +
         '`clients` holds {id, client, nodes, effect, until}, where a `client` of null means all: the effect "cut" has a `direction`, "requests" or "replies"; "delay" also has `delayMs`; "lose-reply" has a `share`, and a `count` or null. ' +
-        'Where `node.clients` reports `selectsWrites`, "lose-reply" may also have a key `prefix`, a `method` and the `nth` match, and both it and "delay" a `seed`.',
+        'Where `node.clients` reports `selectsWrites`, "lose-reply" may also have a key `prefix`, a `method` and the `nth` match, and both it and "delay" a `seed`. ' +
+        'Where `fault.held` exists, "hold" stops each call for `fault.release`, and "cut" and "delay" may name one `connection` of its list.',
     ),
 );

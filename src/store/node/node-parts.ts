@@ -376,6 +376,7 @@ export class NodeParts {
         ...this.#api,
         clock: this.#host.clock,
         credentials,
+        heldCalls: this.#clients.heldCalls,
         hostNames,
         listClients,
         pollMs,

@@ -37,6 +37,7 @@ import {
   watchParamsSchema,
   watchResultSchema,
 } from './history-schema.ts';
+import { HOLD_METHOD_SPECS } from './hold-methods.ts';
 import { method } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
@@ -341,6 +342,7 @@ export const RPC_METHODS = {
     summary: 'Blocks the event loop of this node once, right after the answer; only where faults are enabled.',
     errors: ['FORBIDDEN'],
   }),
+  ...HOLD_METHOD_SPECS,
   'cluster.members': method({
     params: noParams,
     result: () =>

@@ -127,13 +127,6 @@ export async function readActiveFaults(dir: string): Promise<readonly ActiveFaul
   );
 }
 
-/** Describes the writes that an active, counted `lose-reply` has matched, in their order, whether they were hit or not. */
-export async function readMatchedWrites(dir: string, id: number): Promise<readonly string[]> {
-  const fault = (await readLedger(dir)).faults.find((each) => each.id === id);
-  const rule = fault && countedRuleOf(fault);
-  return rule === undefined ? [] : readClaims(dir, claimsOf(rule, await listClaims(dir)));
-}
-
 function countedRuleOf({ clients }: LedgerEntry): Extract<ClientFault, { effect: 'lose-reply' }> | undefined {
   return clients?.filter((rule) => rule.effect === 'lose-reply').find(({ count }) => count !== null);
 }

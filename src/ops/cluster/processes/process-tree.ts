@@ -2,7 +2,7 @@
  * Tracks a child and all processes that it starts. Node can give a child a process group only together with a new session,
  * which has no terminal. So members are found by their parents, and orphans by an environment variable that they inherit.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { hasVariable, type ListedProcess, listProcesses } from './process-table.ts';
 
@@ -18,8 +18,8 @@ export class ProcessTree {
   /** Start time by pid, since pids are reused. */
   #known = new Map<number, number>();
 
-  constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv) {
-    this.root = spawn(file, args, { stdio: 'inherit', env: { ...env, [this.#marker]: '1' } });
+  constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv, options: SpawnOptions = { stdio: 'inherit' }) {
+    this.root = spawn(file, args, { ...options, env: { ...env, [this.#marker]: '1' } });
   }
 
   get isRootRunning(): boolean {

@@ -4,7 +4,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { MAX_WRITE_NUMBER } from '../../../store/fault/plan-limits.ts';
 import { LESSON_LANGUAGES } from '../command.ts';
-import { flag } from '../flag.ts';
+import { flag, parseIntegerInRange } from '../flag.ts';
 import { param, program, SCREEN_FLAGS } from './define.ts';
 
 export const BENCH_MIXES = ['put', 'get', 'lease', 'stale', 'range', 'mixed', 'txn', 'keep-alive'] as const;
@@ -77,20 +77,37 @@ export const LAB_PROGRAMS = [
   }),
   program('explore', {
     group: 'proofs',
-    summary: 'Run your program on new clusters, and lose the reply to each of its writes in turn.',
+    summary: 'Run your program on new clusters, and try faults at each of its requests in turn.',
     params: [param('<command...>', 'the program and its arguments, after --; it finds the cluster in ETCDCTL_ENDPOINTS')],
     flags: {
       check: flag.text("shell code that judges the keys after each run (default: the program's exit code decides)", 'line'),
       setup: flag.text('shell code that prepares the keys before each run, without faults', 'line'),
-      prefix: flag.key('try only the writes to keys with this prefix'),
+      driver: flag.text('shell code that drives and judges a program that never exits; no fault strikes it', 'line'),
+      allowExit: flag.custom(
+        {
+          kind: 'text',
+          summary: 'exit codes with which the program may give up after a fault, such as 1,75',
+          placeholder: 'codes',
+        },
+        (text, label) => text.split(',').map((code) => parseIntegerInRange(code, label, 1, 255)),
+      ),
+      restart: flag.switch('the program may be killed and started again, so also try crashes'),
+      faults: flag.text(
+        "kinds to try, such as lose-request,pause; 0.5.0 means only that release's lost replies (default: all)",
+        'kinds',
+      ),
+      prefix: flag.key('try only the requests for keys with this prefix'),
+      replay: flag.text('run once, with the faults that a failure has printed', 'faults'),
       only: flag.integer('run once, and lose the reply to this write', 1, MAX_WRITE_NUMBER - 1),
-      maxRuns: flag.integer('stop after this many runs', 2, MAX_WRITE_NUMBER).default(100),
-      timeout: flag.duration('a run fails if the program takes longer (default 60s)'),
+      combinations: flag.integer('runs with several faults, after all single ones (default 10)', 0, 10_000),
+      maxRuns: flag.integer('stop after this many runs (default: 100 after each kind was tried at each place)', 2, 100_000),
+      timeout: flag.duration('a run fails if the program takes longer after its last fault (default 60s)'),
       nodes: flag.integer('nodes of each cluster', 1, LIMITS.maxNodes).default(1),
     },
     examples: [
       'explore -- python3 test_counter.py',
       "explore --check 'python3 check.py' -- python3 count.py",
+      'explore --driver ./drive --faults disconnect,compact -- python3 service.py',
       'explore --only 3 --json -- go test -count 1 ./store',
     ],
     effect: 'reads',

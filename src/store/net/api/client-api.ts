@@ -13,6 +13,7 @@ import type { LinearizableReadMode } from '../../raft/messages.ts';
 import { parseRpcParams } from '../../wire/check.ts';
 import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from '../../wire/methods.ts';
 import { getOpenRpcDocument } from '../../wire/openrpc.ts';
+import type { HeldCalls } from '../clients/held-calls.ts';
 import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { createBatchHandler } from './batch-api.ts';
@@ -49,6 +50,8 @@ export interface PublicHandlerOptions {
   readonly hostNames?: readonly string[] | undefined;
   /** Default: the node reports none. */
   readonly listClients?: () => ClientSummary[];
+  /** Default: the node holds none. */
+  readonly heldCalls?: Pick<HeldCalls, 'list' | 'release'>;
   /** Default: the node has no verdict to lift. */
   readonly trustDisk?: () => Promise<boolean>;
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
@@ -91,6 +94,11 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])], hostNames: [...(options.hostNames ?? [])] }),
     'node.trustDisk': async () => ({ lifted: (await options.trustDisk?.()) ?? false }),
     ...adminMethods(options.admin),
+    'fault.held': async ({ after }) => ({ calls: (await options.heldCalls?.list(after)) ?? [] }),
+    'fault.release': ({ id, verdict }) => {
+      options.heldCalls?.release(id, verdict);
+      return {};
+    },
     ...memberMethods(options.admin),
     ...createTraceHandlers(options.trace),
   };

@@ -7,10 +7,13 @@
 
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import { DelayQueue } from '../../../base/delay-queue.ts';
+import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClientFilter } from '../../fault/client-filter.ts';
 import type { ClientWrite } from '../../fault/client-write.ts';
 import type { ClientDirection } from '../../fault/plan.ts';
+import type { ClientRequest, HoldVerdict } from '../../wire/hold-methods.ts';
+import type { HeldCalls, Holder } from './held-calls.ts';
 
 /** A client notices a loss after this time at the latest, as it would through keep-alive probes. */
 export const SILENCE_MS = 2 * LIMITS.pingMs;
@@ -30,6 +33,7 @@ export interface ClientCounters {
 export interface LinkHost {
   readonly clock: Clock;
   readonly faults: ClientFilter;
+  readonly heldCalls: HeldCalls;
   /** The links that hold or have lost messages. */
   readonly disturbed: Set<ClientLink>;
   heldBytes: number;
@@ -48,6 +52,9 @@ interface Disturbance extends Readonly<Record<ClientDirection, DelayQueue>> {
 export interface ClientLinkOptions {
   readonly name: string;
   readonly counters: ClientCounters;
+  /** Numbers the links of a node. */
+  readonly id: number;
+  readonly etcdClientPort?: number | undefined;
   /** Whether faults pass this connection by. */
   readonly isExempt: boolean;
   /** Closes the connection at once. */
@@ -58,16 +65,20 @@ export class ClientLink {
   readonly name: string;
   readonly counters: ClientCounters;
   readonly #host: LinkHost;
+  readonly #id: number;
+  readonly #etcdClientPort: number | null;
   readonly #isExempt: boolean;
   readonly #terminate: () => void;
   /** Created by the first fault, so that other connections carry none of it. */
   #disturbance: Disturbance | null = null;
   #isClosed = false;
 
-  constructor(host: LinkHost, { name, counters, isExempt, terminate }: ClientLinkOptions) {
+  constructor(host: LinkHost, { name, counters, id, etcdClientPort, isExempt, terminate }: ClientLinkOptions) {
     this.#host = host;
     this.name = name;
     this.counters = counters;
+    this.#id = id;
+    this.#etcdClientPort = etcdClientPort ?? null;
     this.#isExempt = isExempt;
     this.#terminate = terminate;
   }
@@ -81,6 +92,11 @@ export class ClientLink {
     return this.isFaulty && this.#host.faults.mayLoseReplies(this.name);
   }
 
+  /** While this is true, calls must go through `runHeld`. */
+  get holdsCalls(): boolean {
+    return this.isFaulty && this.#host.faults.has(this.name, 'hold');
+  }
+
   /** The size of the delayed replies. Senders count it as unsent, so they slow down as for a slow client. */
   get heldBytes(): number {
     return this.#disturbance?.replies.bytes ?? 0;
@@ -91,9 +107,9 @@ export class ClientLink {
     const { faults } = this.#host;
     if (!this.isFaulty) deliver();
     else if (this.#isClosed) return;
-    else if (faults.has(this.name, 'cut', direction)) this.#break(direction);
+    else if (faults.has(this.name, 'cut', direction, this.#id)) this.#break(direction);
     else {
-      const delayMs = faults.delayMs(this.name, direction);
+      const delayMs = faults.delayMs(this.name, direction, this.#id);
       if (delayMs === 0 && !this.#disturbance?.[direction].length) deliver();
       else this.#hold(this.#disturb()[direction], delayMs, bytes, deliver);
     }
@@ -113,6 +129,28 @@ export class ClientLink {
     return new Promise((resolve) => this.#hold(this.#disturb().unanswered, SILENCE_MS, 0, resolve));
   }
 
+  /** Waits for a verdict before `run` and after it. Rejects with UNKNOWN_OUTCOME unless both let the call pass. */
+  async runHeld<Result>(request: ClientRequest, run: () => Result | PromiseLike<Result>): Promise<Result> {
+    const hold = this.#host.heldCalls.begin(this.#holder, request);
+    const continueWith = async (verdict: HoldVerdict): Promise<Result> => {
+      // The caller of a late request has already got its error.
+      if (verdict === 'late')
+        hold('late')
+          .then(continueWith)
+          .catch(() => {});
+      this.#enforce(verdict);
+      const result = await run();
+      this.#enforce(await hold('reply'));
+      return result;
+    };
+    return continueWith(await hold('request'));
+  }
+
+  /** Lists an event of a watch that has been sent, so that the connection can be closed after it. */
+  async noteEvent(event: ClientRequest): Promise<void> {
+    if ((await this.#host.heldCalls.begin(this.#holder, event)('reply')) === 'close') this.#abort();
+  }
+
   noteLease(lease: string): void {
     this.#host.noteLease(lease, this.counters);
   }
@@ -126,8 +164,9 @@ export class ClientLink {
     const { faults } = this.#host;
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
-    if ([...disturbance.broken].some((direction) => !faults.has(this.name, 'cut', direction))) this.#abort();
-    for (const direction of DIRECTIONS) if (!faults.has(this.name, 'delay', direction)) disturbance[direction].release();
+    if ([...disturbance.broken].some((direction) => !faults.has(this.name, 'cut', direction, this.#id))) this.#abort();
+    for (const direction of DIRECTIONS)
+      if (!faults.has(this.name, 'delay', direction, this.#id)) disturbance[direction].release();
     if (!faults.has(this.name, 'lose-reply')) disturbance.unanswered.release();
     if (!faults.isActive) this.#forget();
   }
@@ -136,6 +175,15 @@ export class ClientLink {
   close(): void {
     this.#isClosed = true;
     this.#forget();
+  }
+
+  get #holder(): Holder {
+    return { client: this.name, connection: this.#id, etcdClientPort: this.#etcdClientPort };
+  }
+
+  #enforce(verdict: HoldVerdict): void {
+    if (verdict === 'close') this.#abort();
+    if (verdict !== 'pass') throw new RpcError('UNKNOWN_OUTCOME');
   }
 
   #hold(queue: DelayQueue, delayMs: number, bytes: number, deliver: () => void): void {

@@ -3,6 +3,7 @@ import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { ClientFilter } from '../../fault/client-filter.ts';
 import type { ClientSummary } from '../api/service.ts';
 import { type ClientCounters, ClientLink, type ClientLinkOptions, type LinkHost } from './client-link.ts';
+import { HeldCalls } from './held-calls.ts';
 
 /** When the table is full, a client without connections makes room. If there is none, new names share one row. */
 export const MAX_CLIENT_ROWS = 256;
@@ -25,7 +26,7 @@ interface Row extends ClientCounters {
   readonly samples: { readonly at: number; readonly calls: number }[];
 }
 
-export interface JoiningClient extends Omit<ClientLinkOptions, 'counters'> {
+export interface JoiningClient extends Omit<ClientLinkOptions, 'counters' | 'id'> {
   readonly port: ClientPort;
   readonly whenClosed: (run: () => void) => void;
 }
@@ -34,7 +35,9 @@ export class ClientTable implements LinkHost {
   readonly clock: Clock;
   readonly faults: ClientFilter;
   readonly disturbed = new Set<ClientLink>();
+  readonly heldCalls: HeldCalls;
   heldBytes = 0;
+  #lastLinkId = 0;
   readonly #hasLease: (lease: string) => boolean;
   readonly #rows = new Map<string | null, Row>();
   /** The client that was last seen with each lease, by the lease's id in etcd's API. */
@@ -48,7 +51,9 @@ export class ClientTable implements LinkHost {
     this.clock = clock;
     this.faults = faults;
     this.#hasLease = hasLease;
+    this.heldCalls = new HeldCalls(clock, ({ client }) => faults.has(client, 'hold'));
     faults.onChange = () => {
+      this.heldCalls.review();
       for (const link of [...this.disturbed]) link.review();
     };
   }
@@ -57,7 +62,8 @@ export class ClientTable implements LinkHost {
     const row = this.#rowOf(client.name);
     row.ports.add(port);
     row.connections += 1;
-    const link = new ClientLink(this, { ...client, counters: row });
+    this.#lastLinkId += 1;
+    const link = new ClientLink(this, { ...client, id: this.#lastLinkId, counters: row });
     whenClosed(() => {
       link.close();
       row.connections -= 1;

@@ -178,6 +178,7 @@ export class EtcdConnection {
     const link = this.#rules.clients.join({
       name: nameClient(caller, ownName),
       port: 'etcd',
+      etcdClientPort: this.socket.remotePort ?? 0,
       isExempt: false,
       terminate: () => this.destroy(),
       whenClosed: (run) => (this.#hasEnded ? run() : void this.#onClose.add(run)),

@@ -6,6 +6,7 @@ import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/service
 import type { NodeKvService } from '../api/service.ts';
 import type { WatchRegistry } from '../api/watch-registry.ts';
 import type { Call, Stream, StreamMethod } from './call.ts';
+import { toClientRequest } from './client-request.ts';
 import { etcdError, ownError } from './errors.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LockService } from './lock-service.ts';
@@ -72,7 +73,7 @@ export class EtcdStreams {
 
   async #observe(stream: Stream<'Observe'>, call: Call, ended: AbortSignal): Promise<void> {
     for await (const request of stream.requests) {
-      await call.connection.receive(call.link, 0, () =>
+      await receiveMessage(call, 'Observe', request, () =>
         call.connection.admitMessage(async () => this.#parts.count('Observe', call)),
       );
       const send = (revision: number, kv: KeyValue): void => stream.send({ header: this.#parts.header(revision), kv });
@@ -87,7 +88,7 @@ export class EtcdStreams {
     const unanswered: Promise<void>[] = [];
     for await (const request of stream.requests) {
       const renew = () => connection.admitMessage(() => this.#parts.renew(request, call));
-      const renewed = link.isFaulty ? connection.receive(link, 0, renew) : renew();
+      const renewed = link.isFaulty ? receiveMessage(call, 'LeaseKeepAlive', request, renew) : renew();
       const answered = Promise.all([renewed, unanswered.at(-1)]).then(([response]) => {
         void unanswered.shift();
         stream.send(response);
@@ -107,7 +108,11 @@ export class EtcdStreams {
       },
       link: call.link,
       whenClosed: (run) => cleanups.push(run),
-      send: (revision, response) => stream.send({ ...response, header: this.#parts.header(revision) }),
+      send: (revision, response) => {
+        stream.send({ ...response, header: this.#parts.header(revision) });
+        const changed = call.link.holdsCalls ? response.events?.[0]?.kv : undefined;
+        if (changed) void call.link.noteEvent({ ...toClientRequest('Watch', { key: changed.key }), method: 'watch-event' });
+      },
       fail: reject,
     });
     this.#streams.add(watches);
@@ -135,8 +140,10 @@ export class EtcdStreams {
     };
     for await (const request of stream.requests) {
       const { key, range_end } = request.create_request ?? {};
+      // Clients match the responses by their order, so no request may overtake a held one.
+      if (call.link.holdsCalls && key !== undefined) await receiveMessage(call, 'Watch', { key }, () => receive(request));
       // Later requests are read meanwhile, so that their delays overlap.
-      if (call.link.isFaulty)
+      else if (call.link.isFaulty)
         call.link.pass('requests', (key?.length ?? 0) + (range_end?.length ?? 0), () => void receive(request).catch(reject));
       else await receive(request);
       await hasRoom(stream, ended);
@@ -148,6 +155,16 @@ interface StreamLife {
   readonly cleanups: (() => void)[];
   readonly reject: (error: unknown) => void;
   readonly ended: AbortSignal;
+}
+
+/** Passes a message of a stream through the faults of its link. */
+function receiveMessage<Result>(
+  { connection, link }: Call,
+  method: StreamMethod,
+  request: object,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  return connection.receive(link, 0, () => (link.holdsCalls ? link.runHeld(toClientRequest(method, request), run) : run()));
 }
 
 /** No more requests are read from a client that does not read the responses. */

@@ -2,6 +2,7 @@
 import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
 import type { EtcdApi } from './api.ts';
 import { type Call, checkWanted, waitsForTurn } from './call.ts';
+import { toClientRequest } from './client-request.ts';
 import { etcdError } from './errors.ts';
 import type { Reservation } from './request-budget.ts';
 import { isWrite, toClientWrite } from './writes.ts';
@@ -50,9 +51,15 @@ function admit(api: EtcdApi, call: Call, request: UnaryRequest): Promise<LostRep
   return call.connection.admit(reservation.bytes, async () => reservation.release()).then(() => run(api, call, request));
 }
 
+function runHeld(api: EtcdApi, call: Call, method: MethodName, request: RequestOf<MethodName>): Promise<object> {
+  const heldAt = performance.now();
+  const arrive = (): Promise<object> => api.unary(method, request, delayed(call, method, performance.now() - heldAt));
+  return call.link.runHeld(toClientRequest(method, request), arrive);
+}
+
 async function run(api: EtcdApi, call: Call, { method, decode, encode, send }: UnaryRequest): Promise<LostReply | null> {
   checkWanted(call);
-  const response = await api.unary(method, decode(), call);
+  const response = await (call.link.holdsCalls ? runHeld(api, call, method, decode()) : api.unary(method, decode(), call));
   const timedOut = call.link.isFaulty && isWrite(method, decode()) ? call.link.loseReply(toClientWrite(method, decode())) : null;
   if (timedOut !== null) return { timedOut };
   send(await api.encode(response, call.connection, encode));

@@ -10,6 +10,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { weightOf } from '../../wire/batch-methods.ts';
 import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
 import { isWriteMethod } from '../../wire/methods.ts';
+import { toClientRequest } from './client-request.ts';
 import { toClientWrite } from './client-write.ts';
 import type { RpcCallContext, RpcSocketOptions } from './rpc-handler.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
@@ -82,7 +83,12 @@ export class CallDispatcher {
   /** A method is registered at its first call, since each one costs memory on every connection. */
   #register(method: string): void {
     const handler = this.#server.hasMethod(method) ? undefined : this.#options.handlers.get(method);
-    if (handler !== undefined) this.#server.addMethod(method, handler);
+    if (handler === undefined) return;
+    const { link } = this.#options;
+    this.#server.addMethod(method, (params, context) => {
+      const request = link?.holdsCalls ? toClientRequest(method, params) : null;
+      return link && request ? link.runHeld(request, () => handler(params, context)) : handler(params, context);
+    });
   }
 
   async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {

@@ -13,8 +13,8 @@ const METHODS: Readonly<Record<string, WriteMethod>> = {
 type Target = Partial<Readonly<Record<'type' | 'key' | 'prefix' | 'start', string | null>>>;
 type WriteParams = Target & Partial<Readonly<Record<'success' | 'failure', readonly Target[]>>>;
 
-/** The call must be a write that has succeeded, so that its parameters are known to be valid. */
-export function toClientWrite({ method, params }: JsonRpcRequest): ClientWrite {
+/** The parameters must be known to be valid. */
+export function toClientWrite({ method, params }: Pick<JsonRpcRequest, 'method' | 'params'>): ClientWrite {
   const { success = [], failure = [], ...own } = params as WriteParams;
   const changes = [...success, ...failure].filter(({ type }) => type !== 'get' && type !== 'range');
   const keys = [own, ...changes].flatMap(({ key, prefix, start }) => key ?? prefix ?? start ?? []);

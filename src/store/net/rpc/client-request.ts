@@ -1,0 +1,35 @@
+/** Describes a call of the JSON-RPC port for the client fault `hold`. */
+import { parseRpcParams } from '../../wire/check.ts';
+import type { ClientRequest } from '../../wire/hold-methods.ts';
+import { isWriteMethod, type RpcMethodName } from '../../wire/methods.ts';
+import { toClientWrite } from './client-write.ts';
+
+const READS: Readonly<Record<string, string>> = {
+  'kv.get': 'get',
+  'kv.range': 'range',
+  'kv.history': 'history',
+  'kv.usage': 'usage',
+  'kv.watch': 'watch',
+  'lease.keepAlive': 'lease-renew',
+  'lease.timeToLive': 'lease-ttl',
+  'lease.list': 'lease-list',
+};
+
+/** Returns null for a call that concerns neither keys nor leases. Throws RpcError if the parameters are invalid. */
+export function toClientRequest(method: string, params: object): ClientRequest | null {
+  const isWrite = isWriteMethod(method);
+  if (!isWrite && !Object.hasOwn(READS, method)) return null;
+  const checked = Object(parseRpcParams(method as RpcMethodName, params));
+  const { success = [], failure = [], leases = [], revision, ttlMs = 0 } = checked;
+  const steps: readonly { readonly type?: string; readonly lease?: number }[] = [checked, ...success, ...failure];
+  const named = toClientWrite({ method, params: Object(params) });
+  return {
+    method: READS[method] ?? named.method,
+    keys: named.keys,
+    isWrite,
+    deletes: steps.some(({ type }) => type?.startsWith('delete')),
+    readsHistory: !isWrite && revision !== undefined,
+    leases: [...leases, ...steps.flatMap(({ lease }) => lease ?? [])].map(String),
+    ttlMs,
+  };
+}

@@ -1,0 +1,96 @@
+/** Searches over shell programs. Their runs share one node in this process, and each gets a new folder `$RUN`. */
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { CommandSearch, type CommandSearchOptions } from '../../../src/cli/explore/command-search.ts';
+import { Trial, type TrialSetting } from '../../../src/cli/explore/trial.ts';
+import { inspectOsProcess } from '../../../src/ops/cluster/processes/process-table.ts';
+import { needs } from '../../support/programs.ts';
+import { shareOneNode } from './one-node.ts';
+
+const node = shareOneNode();
+const call = (path: string): string => `curl -sf -o /dev/null --noproxy '*' $ETCDCTL_ENDPOINTS/v3/kv/${path} -d '{"key":"aw=="}'`;
+const [PUT, GET] = [call('put'), call('range')];
+const NO_FLAGS = { setup: null, driver: null, check: null, prefix: null, restart: false, allowExit: null, maxRuns: null };
+
+type Given = Partial<TrialSetting & CommandSearchOptions>;
+
+async function prepare(script: string, given: Given): Promise<CommandSearch> {
+  const { served, env, ...cluster } = await node();
+  const { signal } = new AbortController();
+  const setting = { ...NO_FLAGS, command: ['sh', '-c', script], nodes: 1, timeoutMs: 30_000, signal, ...given };
+  const runTrial: CommandSearchOptions['runTrial'] = (faults) =>
+    new Trial(setting, faults, { ...cluster, env: { ...env, RUN: mkdtempSync(join(served.folder, 'run-')) } }).run();
+  return new CommandSearch(setting, { kinds: ['lose-request'], combinations: 0, onRun: () => {}, runTrial, ...setting });
+}
+
+async function explore(script: string, given: Given = {}) {
+  const search = await prepare(script, given);
+  const { lines, ...finding } = await search.find();
+  return { ...finding, ...search.tally, text: lines.join('\n') };
+}
+
+describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () => {
+  it.each<[Given, string, string]>([
+    [{}, 'failed', 'failed'],
+    [{ allowExit: [75] }, 'passed', 'gave-up'],
+    [{ allowExit: [1], check: 'true' }, 'failed', 'failed'],
+    [{ check: 'true' }, 'passed', 'gave-up'],
+    [{ check: 'test $RAFTKV_EXIT_CODE != 75' }, 'failed', 'failed'],
+  ])('judges a reader that gives up: %o', async (given, verdict, mark) => {
+    const places = [{ place: 'range:k', faults: { 'lose-request': mark } }];
+    expect(await explore(`${GET} || exit 75`, given)).toMatchObject({ verdict, places, runs: 2 });
+  });
+
+  it('tries only lost replies for 0.5.0, and repeats them with --only', async () => {
+    expect(await explore(`${GET} || exit; ${PUT}; ${PUT}`, { kinds: '0.5.0' })).toMatchObject({
+      runs: 3,
+      tried: 2,
+      failure: { write: 2, repeat: expect.stringContaining('--only 2') },
+    });
+  });
+
+  it('names what --max-runs has left untried', async () => {
+    const { text, verdict } = await explore(`${GET}; ${PUT}; true`, { maxRuns: 2 });
+    expect(verdict).toBe('incomplete');
+    expect(text).toMatch(/never tried:\n {2}put:k: lose-request\n.*range:k +✓\nput:k +·/s);
+  });
+
+  it('crashes a program only if it may be started again', async () => {
+    const mailer = `mkdir $RUN/mail && ${PUT}`;
+    expect(await explore(mailer, { kinds: ['crash-before'] })).toMatchObject({ verdict: 'unusable', runs: 1 });
+    expect(await explore(mailer, { kinds: ['crash-before'], restart: true })).toMatchObject({
+      failure: { replay: 'crash-before at put:k#1', writes: [], steps: [{ exitCode: null }, { exitCode: 1 }] },
+    });
+  });
+
+  it('spares the driver of a service, and stops the children of the service', async () => {
+    const service = `(trap '' TERM; exec sleep 100) & echo $!; ${GET} && touch $RUN/loaded; touch $RUN/ready; wait`;
+    const driver = `${GET} || exit 9; until test -e $RUN/ready; do sleep 0.05; done; test -e $RUN/loaded`;
+    const { failure } = await explore(service, { driver });
+    expect(failure).toMatchObject({ requests: { length: 1 }, failed: { step: 'driver', exitCode: 1 } });
+    const child = Number.parseInt(Object(failure).steps[1].output, 10);
+    expect(child).toBeGreaterThan(0);
+    expect((await inspectOsProcess(child))?.state).not.toBe('running');
+  });
+
+  it.each<[Given, string]>([
+    [{}, 'failed'],
+    [{ allowExit: [75] }, 'passed'],
+    [{ allowExit: [75], restart: true }, 'passed'],
+  ])('judges a service that exits: %o', async (given, verdict) => {
+    const driver = 'until test -e $RUN/ready; do sleep 0.05; done';
+    expect(await explore(`${GET} || exit 75; touch $RUN/ready; sleep 100`, { driver, ...given })).toMatchObject({
+      verdict,
+      runs: 2,
+    });
+  });
+
+  it('suggests a driver for a program that does not exit', async () => {
+    expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(/did not finish within 50ms.*--driver/);
+  });
+
+  it('claims no coverage when it is interrupted before a fault was tried', async () => {
+    expect((await prepare('true', {})).describeInterruption().lines.join()).not.toContain('No failure');
+  });
+});
