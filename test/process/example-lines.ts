@@ -20,7 +20,7 @@ export const NOT_RUN: Table<string> = [
   [/^(docker|kubectl|cd dev$)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
   [/^raftkv-tui backup .* --url wss:\/\/localhost:7000 /, 'It needs a port that kubectl forwards.'],
   [/^raftkv-tui member add kv-3=/, 'It needs a port that kubectl forwards.'],
-  [/^raftkv-tui explore -- python3 examples\//, 'It needs python3-etcd3. explore.test.ts runs it.'],
+  [/^raftkv-tui explore .*-- python3 examples\//, 'It needs an etcd client for Python. explore.test.ts runs it.'],
   [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],
   [/^raftkv-tui torture --operator --seed 1 --steps 9$/, 'It takes minutes. A proof of CI runs three such steps.'],
   [/^raftkv-tui torture --json --out \S+$/, 'It prints nothing for a minute. torture.test.ts reads such reports.'],

@@ -27,6 +27,17 @@ it('finds the lost reply that makes a Python program count twice', { ...needs('p
   });
 });
 
+it("finds the watch of the guide's service that hangs", {
+  ...needs('python3-etcd3gw', 'etcdctl'),
+  timeout: 180_000,
+}, async () => {
+  const driver = `sh '${join(ROOT, 'examples/explore-driver.sh')}'`;
+  expect(await explore('--driver', driver, '--', PYTHON, join(ROOT, 'examples/explore-service.py'))).toMatchObject({
+    status: 5,
+    json: { failure: { replay: expect.stringMatching(/^disconnect at watch/), failed: { step: 'driver' } } },
+  });
+});
+
 // The right program of each example takes a whole search, so only the wrong one runs here.
 it.runIf(RUNS_FULL_SEARCHES).each([
   ['cache', 'misses a change'],

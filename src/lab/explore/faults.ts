@@ -14,8 +14,8 @@ export type FaultKind = ExploreFaultKind | 'disconnect';
  */
 const MOMENTS = {
   'lose-reply': { test: 'write-request', command: 'write-reply' },
-  compact: { test: 'result-with-watch', command: 'use-of-history' },
   disconnect: { test: null, command: 'reply' },
+  compact: { test: 'result-with-watch', command: 'use-of-history' },
   delay: { test: 'call', command: 'racing-request' },
   crash: { test: 'result-in-main', command: 'reply-if-restartable' },
   'crash-before': { test: 'call-in-main', command: 'request-if-restartable' },
