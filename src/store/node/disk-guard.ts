@@ -1,19 +1,28 @@
 /**
  * Ties a node to its disk (docs/decisions/0017-one-disk.md). Each handshake of peers passes through it twice: `headers` describes
  * the dialling node's disk, and `judge` on the other node admits or refuses it. A refusal comes back to `refusedBy`, which may
- * suspend the node. The guard also watches the node's files, and stores what it knows in disk.json and peer-disks.json.
+ * suspend the node. The decisions are those of net/peers/disk-judge.ts. The guard also watches the node's files, and stores what it
+ * knows in disk.json and peer-disks.json.
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
-import type { NodeId } from '../../base/brand.ts';
+import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { CancelTimer } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import type { PeerRefusal } from '../net/connection-gate.ts';
 import type { PeerRoute } from '../net/handshake-authenticator.ts';
-import type { Applicant } from '../net/peers/disk-judge.ts';
+import {
+  type Applicant,
+  type DiskVerdict,
+  isLeftBehind,
+  lineageOf,
+  mayInstall,
+  maySetAside,
+  weighRefusal,
+} from '../net/peers/disk-judge.ts';
 import {
   DISK_HEADERS,
   type DiskClaim,
@@ -22,9 +31,11 @@ import {
   encodeDiskHeader,
   storesVerdicts,
 } from '../net/peers/disk-messages.ts';
-import { type DiskVerdict, PeerDisks } from '../net/peers/peer-disks.ts';
+import { areInConflict, cutAfter, lastIndexOf } from '../net/peers/lineage.ts';
+import { LineageKeeper } from '../net/peers/lineage-keeper.ts';
+import { type AdmittedProcess, PeerDisks } from '../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../net/peers/peer-transport.ts';
-import type { RaftStatus } from '../raft/messages.ts';
+import type { RaftMessage, RaftStatus } from '../raft/messages.ts';
 import { describeHalt, type Halt, isVerdict } from '../replica/halt.ts';
 import type { Replica } from '../replica/replica.ts';
 import { ClusterLife } from './cluster-life.ts';
@@ -34,7 +45,6 @@ import type { NodeStorageHandles } from './data/open-disk.ts';
 import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeLogger } from './node-log.ts';
-import { maySetAside } from './refill-rule.ts';
 import { Suspension } from './suspension.ts';
 
 const CHECK_FILES_MS = 500;
@@ -50,6 +60,8 @@ export interface DiskGuardOptions {
   readonly opened: NodeStorageHandles;
   readonly log: NodeLogger;
   readonly isFirstStart: boolean;
+  /** The end of the log that this start has recovered. */
+  readonly lastIndex: number;
   readonly replica: () => Replica;
   readonly transport: () => PeerTransport;
   /** Called when the node's status has changed. */
@@ -69,6 +81,7 @@ export class DiskGuard implements DiskGate {
   readonly #processId: string;
   readonly #files: FileWatch;
   readonly #suspension: Suspension;
+  readonly #lineage: LineageKeeper;
   /** The claims of the suspended nodes that have answered this node's handshakes. */
   readonly #outdatedClaims = new Map<NodeId, DiskClaim>();
   #timers: readonly CancelTimer[] = [];
@@ -90,8 +103,15 @@ export class DiskGuard implements DiskGate {
     this.#files = new FileWatch(host.files, opened.neededFiles);
     this.#suspension = new Suspension(host.clock, () => this.#applyVerdicts());
     this.#outdated = opened.ownDisk.outdated;
+    const { known, lineage } = readPeerDisks(this.#place, log);
+    // After --accept-data-loss, other entries may take the place of those that the log has lost.
+    this.#lineage = new LineageKeeper(cutAfter(lineage, options.lastIndex), () => {
+      this.#savePeers();
+      this.#dropOtherHistories();
+    });
     this.peers = new PeerDisks({
-      known: readPeerDisks(this.#place, log),
+      known,
+      lineage: () => this.#lineage.current,
       now: () => host.clock.now(),
       memberUrl: (peer) => this.#memberUrl(peer),
       onMilestone: () => this.#savePeers(),
@@ -127,6 +147,7 @@ export class DiskGuard implements DiskGate {
     this.#replica.suspension = this.#outdated ?? null;
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
+    if (!this.hasHaltedForGood) this.committed();
     await this.checkFiles();
     const { clock } = this.#options.host;
     const save = (): void => {
@@ -170,10 +191,23 @@ export class DiskGuard implements DiskGate {
     return true;
   }
 
+  /** Called when the commit index has advanced. */
+  committed(): void {
+    this.#lineage.follow(this.#replica.log);
+  }
+
+  accepts(sender: AdmittedProcess, message: RaftMessage): boolean {
+    this.peers.received(sender, message);
+    if (message.type !== 'install-snapshot') return true;
+    return mayInstall(this.#lineage.current, lineageOf(sender), message.snapshot.last.index);
+  }
+
   report(): DiskReport {
     this.life.update();
+    this.#inheritLineage();
+    this.#dropOtherHistories();
     const { durable, state } = this.#replica.disk;
-    return { ...durable, state, room: this.#replica.fullDisk.room, life: this.life.savedId };
+    return { ...durable, state, room: this.#replica.fullDisk.room, life: this.life.savedId, lineage: this.#lineage.current };
   }
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {
@@ -181,8 +215,7 @@ export class DiskGuard implements DiskGate {
     const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdatedClaims.get(peer) : undefined;
     if (outdated === undefined) return claim;
     this.#outdatedClaims.delete(peer);
-    const isSameLife = outdated.life === undefined || outdated.life === this.life.savedId;
-    if (!isSameLife || !maySetAside(this.#replica, this.peers, peer, outdated)) return claim;
+    if (!this.#vouchesFor(peer, outdated)) return claim;
     return { ...claim, [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process };
   }
 
@@ -208,16 +241,14 @@ export class DiskGuard implements DiskGate {
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving' {
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
     if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
-    const { by, cause, url = this.#url } = refusal;
+    const { by, url = this.#url } = refusal;
     if (isVerdict(by.halt)) this.#outdatedClaims.set(peer, by);
     // Release 0.4.0 refuses every halted node as older, without looking at its disk.
     if (wasHalted && storesVerdicts(by) && by.halt === undefined) return 'serving';
-    // A disk from another history of the cluster takes all the others for outdated, and must not stop them.
-    const isOverruled = this.#servingStatus() !== null || this.peers.isOlder(peer, { claim: by, url: by.url, ip: '' });
+    const { isOutdated, isSecondCopy } = weighRefusal(this.peers.evidenceOn(peer), refusal, this.#servingStatus() !== null);
     const address = sameUrl(url, this.#url) ? {} : { address: url };
-    const isOlder = cause === 'older-disk' || refusal.isOlder === true;
-    if (isOlder && !isOverruled && !this.#overruled.has(peer)) this.#markOutdated({ cause: 'older-disk', peer, ...address });
-    this.#suspension.set(peer, cause === 'second-copy' && !isOverruled ? { cause, peer, ...address } : null);
+    if (isOutdated && !this.#overruled.has(peer)) this.#markOutdated({ cause: 'older-disk', peer, ...address });
+    this.#suspension.set(peer, isSecondCopy ? { cause: 'second-copy', peer, ...address } : null);
     this.#applyVerdicts();
     return by.halt === undefined ? 'serving' : 'halted';
   }
@@ -239,16 +270,47 @@ export class DiskGuard implements DiskGate {
   }
 
   #verdictOn(peer: NodeId, applicant: Applicant): DiskVerdict | null {
-    const { halted } = this.#replica;
     if (this.life.isOther(applicant.claim?.life))
       return { hint: `the disks of ${peer} and ${this.#id} hold different stores, since one of them began from empty disks` };
+    if (applicant.claim !== null) this.#haltIfLeftBehind(peer, applicant.claim);
+    const { halted } = this.#replica;
     return halted === null ? this.peers.judge(peer, applicant) : { hint: describeHalt(this.#id, halted) };
+  }
+
+  #haltIfLeftBehind(peer: NodeId, claim: DiskClaim): void {
+    if (!isLeftBehind(this.peers.evidenceOn(peer), claim) || this.#replica.notServing !== null || this.#servingStatus() !== null)
+      return;
+    const index = asLogIndex(lastIndexOf(this.#lineage.current));
+    this.#replica.halt({ cause: 'log-conflict', peer: claim.leader ?? peer, index });
+  }
+
+  #vouchesFor(peer: NodeId, outdated: DiskClaim): boolean {
+    const { disk, log, notServing } = this.#replica;
+    const isSameLife = outdated.life === undefined || outdated.life === this.life.savedId;
+    const self = { status: this.#replica.coreStatus(), log, holderOf: (member: NodeId) => this.peers.holderOf(member) };
+    return (
+      isSameLife && notServing === null && disk.state === 'whole' && maySetAside(self, this.peers.evidenceOn(peer), outdated)
+    );
+  }
+
+  /** Two histories may part while their nodes are connected. */
+  #dropOtherHistories(): void {
+    for (const [peer, admitted] of this.peers.admitted)
+      if (areInConflict(this.#lineage.current, lineageOf(admitted))) this.#options.transport().disconnect(peer);
+  }
+
+  #inheritLineage(): void {
+    const { leader } = this.#replica.coreStatus();
+    const ofLeader = leader === null ? undefined : this.peers.holderOf(leader)?.report?.lineage;
+    if (ofLeader !== undefined && !areInConflict(this.#lineage.current, ofLeader))
+      this.#lineage.inherit(ofLeader, this.#replica.log);
   }
 
   #claim(): DiskClaim {
     const replica = this.#replica;
     const { commitIndex, compactedIndex, lastIndex, term } = replica.coreStatus();
     const [lastEntry] = lastIndex > compactedIndex ? replica.entries(lastIndex, 1) : [];
+    const serving = this.#servingStatus();
     const checksum = lastEntry !== undefined && this.isHalted ? crc32(lastEntry.data) : undefined;
     return {
       ...this.#options.opened.ownDisk.history,
@@ -259,7 +321,9 @@ export class DiskGuard implements DiskGate {
       committed: { term: replica.terms(commitIndex, commitIndex)[0] ?? 0, index: commitIndex },
       halt: replica.halted?.cause,
       life: this.life.savedId,
-      isServing: this.#servingStatus() !== null,
+      isServing: serving !== null,
+      leader: serving?.leader ?? undefined,
+      lineage: this.#lineage.current,
       isFirstStart: this.#options.isFirstStart && replica.disk.state === 'empty',
       lastEntry: lastEntry && { term: lastEntry.term, index: lastEntry.index, time: lastEntry.time, checksum },
     };
@@ -316,7 +380,10 @@ export class DiskGuard implements DiskGate {
   }
 
   #savePeers(): void {
-    if (this.#maySave) this.#options.opened.peerDisksFile.set(encodePeerDisks(this.#place, this.peers.known));
+    if (this.#maySave)
+      this.#options.opened.peerDisksFile.set(
+        encodePeerDisks(this.#place, { known: this.peers.known, lineage: this.#lineage.current }),
+      );
   }
 
   async #saveOwnDisk(): Promise<void> {

@@ -151,7 +151,7 @@ export class NodeParts {
     this.#reporter = new ReplicaReporter({ id: this.id, dataDir: loaded.dataDir, opened, log, metrics: this.#metrics });
     const isConfirmed = hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
     this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
-    this.#guard = this.#createGuard();
+    this.#guard = this.#createGuard(recovered);
     this.#peers = this.#createPeers(random);
     const transport = new FaultyTransport(this.#peers, opened.faults.links, clock);
     transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
@@ -419,13 +419,14 @@ export class NodeParts {
     });
   }
 
-  #createGuard(): DiskGuard {
+  #createGuard({ offset, entries }: RecoveredNodeState): DiskGuard {
     return new DiskGuard({
       host: this.#host,
       loaded: this.#loaded,
       opened: this.#opened,
       log: this.#log,
       isFirstStart: this.#isFirstStart,
+      lastIndex: offset.index + entries.length,
       replica: () => this.#replica,
       transport: () => this.#peers,
       onChange: () => this.#publisher.changed(),
@@ -579,6 +580,7 @@ export class NodeParts {
       onSnapshotError: (error) => this.#reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.#reporter.onHistoryLost(error),
       halted: this.#opened.ownDisk.halt,
+      onCommit: () => this.#guard.committed(),
       onHalt: (halt) => this.#guard.halted(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
     };

@@ -30,7 +30,6 @@ import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pendin
 import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
-import { describeStateDivergence } from '../replica/state-comparison.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic, PeerConnectionStatus } from '../replica/status.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
 import type { NodePublisher } from './publisher.ts';
@@ -238,10 +237,10 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   servingError(): RpcError | null {
-    const { id, replica } = this.#options;
-    const { divergence } = replica.states;
-    if (divergence?.stopped === true) return new RpcError('NO_QUORUM', { detail: describeStateDivergence(id, divergence) });
-    return replica.halted === null ? null : new RpcError('NO_QUORUM', { detail: describeHalt(id, replica.halted) });
+    const { notServing } = this.#options.replica;
+    return notServing === null || notServing.reason === 'stopping'
+      ? null
+      : new RpcError('NO_QUORUM', { detail: notServing.detail });
   }
 
   status(): MemberStatus {

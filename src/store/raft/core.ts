@@ -106,6 +106,10 @@ export class RaftCore {
     return this.#state.log.lastIndex;
   }
 
+  get compactedIndex(): LogIndex {
+    return this.#state.log.offset.index;
+  }
+
   get commitIndex(): LogIndex {
     return this.#state.commitIndex;
   }

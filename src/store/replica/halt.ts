@@ -42,7 +42,7 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
     case 'log-conflict':
       return (
         `${id} does not serve: the leader ${peer} lacks entries that ${id} has committed up to entry ${index}, so other disks have lost ` +
-        `acknowledged writes. Its data are intact. Save them with ${backup}. Then raftkv-tui refill ${id} shows what only ${id} has, ` +
+        `acknowledged writes, or this folder is from a copy of the cluster. Its data are intact. Save them with ${backup}. Then raftkv-tui refill ${id} shows what only ${id} has, ` +
         'and fills it again from the leader.'
       );
   }

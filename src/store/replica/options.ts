@@ -54,6 +54,8 @@ export interface ReplicaOptions extends CoreOptions {
   readonly halted?: Halt | undefined;
   /** Called when the replica halts. Without it, no disk goes back in time, and a conflict with the leader is a bug. */
   readonly onHalt?: (halt: Halt) => void;
+  /** Called in each turn in which the commit index has advanced, before the entries are applied. */
+  readonly onCommit?: () => void;
   readonly onEvent: (event: RaftEvent) => void;
   /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
   readonly onSnapshotError?: (error: Error) => void;

@@ -36,6 +36,7 @@ import { FullDiskHandler } from './full-disk-handler.ts';
 import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
+import { findNotServing, type NotServing } from './not-serving.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
 import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
@@ -148,7 +149,7 @@ export class Replica {
     const now = this.#options.clock.now();
     const inbox = this.#inbox;
     this.#inbox = [];
-    const { knownFeatures } = this.#core;
+    const { commitIndex, knownFeatures } = this.#core;
     for (const input of inbox) if (this.#halted === null) this.#step(now, input);
     if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
     this.#calls.submitToCore(now);
@@ -158,6 +159,7 @@ export class Replica {
     if (this.#core.deadline <= now && this.#halted === null) this.#core.step(now, { type: 'tick' });
     this.leases.turn(now);
     while (this.#core.hasReady(this.#state.takesCommitted)) this.#execute(this.#core.ready(this.#state.takesCommitted), now);
+    if (this.#halted === null && this.#core.commitIndex > commitIndex) this.#options.onCommit?.();
     this.#commitWait.update(this.#core, now);
     this.#state.applySome((entry, replies) => {
       this.#snapshotter.applied(entry, replies.length);
@@ -420,9 +422,19 @@ export class Replica {
     this.#endWork('SHUTTING_DOWN');
   }
 
-  /** Why this member does not serve, permanently or while it is suspended; null if it serves. */
+  /** The halt or the suspension of this member; null if it has neither. */
   get halted(): Halt | null {
     return this.#halted ?? this.suspension;
+  }
+
+  get notServing(): NotServing | null {
+    const { states, suspension } = this;
+    const { id } = this.#options;
+    return findNotServing({ id, halt: this.#halted, suspension, divergence: states.divergence, isStopping: this.#stopped });
+  }
+
+  get log(): Pick<RaftCore, 'compactedIndex' | 'commitIndex' | 'lastIndex' | 'termAt' | 'entries'> {
+    return this.#core;
   }
 
   get disk(): RaftCore['disk'] {
@@ -463,10 +475,7 @@ export class Replica {
   }
 
   #findRefusal({ isQueueFull }: { readonly isQueueFull: boolean }): ErrorKind | null {
-    if (this.halted !== null) return 'NOT_LEADER';
-    if (this.#stopped) return 'SHUTTING_DOWN';
-    if (this.states.isStopped) return 'NOT_LEADER';
-    return isQueueFull ? 'OVERLOADED' : null;
+    return this.notServing?.error ?? (isQueueFull ? 'OVERLOADED' : null);
   }
 
   /**

@@ -89,7 +89,7 @@ describe('the debugger', () => {
     await on(3, 't');
     for (const words of ['n1>n3 pre-vote', 'n3>n1 pre-vote', 'n3>n1 pre-vote-reply', 'n1>n3 pre-vote-reply'])
       await flight(words, 'D');
-    for (const words of ['n1>n3 vote', 'n3>n1 vote']) await flight(`${words} !reply`, 'D');
+    for (const words of ['n3>n1 vote', 'n1>n3 vote']) await flight(`${words} !reply`, 'D');
     expectScreen(await filter('!n2 election'), 'debug-split-vote-80x24');
     await filter('refused');
     await type('\r\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');

@@ -121,7 +121,7 @@ describe('simulate', () => {
 
   it('reports a violated invariant with its time, its faults and the replay command', async () => {
     // Many answers come too late, so there are retries whatever the seed draws.
-    const options = { ...generateSimOptions(1, { seconds: 5 }), strayShare: 0.3, attemptMs: 60 };
+    const options = { ...generateSimOptions(1, { seconds: 5 }), strayShare: 0.3, attemptMs: 60, latencyMs: [20, 40] as const };
     const setting = { options, plants: { request: () => null } };
     const failed = await simulateCluster(setting);
     const shrunk = await shrinkFaultSchedule(setting, failed, 4);

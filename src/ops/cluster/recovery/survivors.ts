@@ -6,6 +6,8 @@ import type { LogIndex, Term, WallClockTime } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { KvMachine } from '../../../store/kv/machine.ts';
+import { readVerdict } from '../../../store/node/data/disk-files.ts';
+import { realFiles } from '../../../store/node/data/file-reader.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
 import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
@@ -66,9 +68,11 @@ async function inspectNode(
     const found = await readStoppedNodeData(dir);
     const term = found.hardState?.term ?? found.last.term;
     const isEmpty = found.last.index === 0 && term === 0;
-    const condition = found.isWhole ? 'whole' : 'damaged';
+    const verdict = readVerdict(realFiles, dir);
+    const problem = verdict === undefined ? null : `${verdict.peer} has seen a newer state of this disk`;
+    const condition = found.isWhole && verdict === undefined ? 'whole' : 'damaged';
     const state = isEmpty ? 'empty' : condition;
-    return { remains: { id, state, last: found.last, term, problem: null }, found };
+    return { remains: { id, state, last: found.last, term, problem }, found };
   } catch (error) {
     if (error instanceof NodeStillRunningError) throw error;
     return { remains: { id, state: 'lost', last: null, term: 0, problem: errorMessageOf(error) }, found: null };

@@ -81,7 +81,10 @@ function describeConflict({ id, status: { halted } }: ReportingNode): Finding {
     ...HALTED,
     nodes: [id],
     text: `${id} does not serve: it has acknowledged writes that the other nodes have lost.`,
-    evidence: [`The leader ${halted?.peer} lacks entries that ${id} has committed up to entry ${halted?.index}.`],
+    evidence: [
+      `The leader ${halted?.peer} lacks entries that ${id} has committed up to entry ${halted?.index}.`,
+      `Either their disks went back in time, or the folder of ${id} comes from a copy of the cluster.`,
+    ],
     remedy: [backUp(id), runCommand('refill', id)],
   };
 }
@@ -144,7 +147,10 @@ function describeOtherHistory(cluster: ClusterStatus, { id }: ReportingNode): Fi
     ...HALTED,
     nodes: [id],
     text: `${id} does not serve: its disk is from another history of the cluster, such as a rehearsal on a copy.`,
-    evidence: [`The leader ${cluster.leader} refuses it, since it does not continue the disk that ${id} had before.`],
+    evidence: [
+      `The leader ${cluster.leader} refuses it, since it does not continue the disk that ${id} had before.`,
+      ...cluster.nodes.filter((node) => node.id === id || node.id === cluster.leader).map(describeData),
+    ],
     remedy: [
       onMachines(cluster, [id], 'stop the node, put its own data folder back, and start it again'),
       ...[backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when: 'if that folder is lost' })),

@@ -4,10 +4,11 @@
  */
 import { z } from 'zod';
 import { compiledWhenHot } from '../../../base/compiled-schema.ts';
-import { nonNegativeIntSchema } from '../../../base/field-schemas.ts';
+import { nodeIdSchema, nonNegativeIntSchema } from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { DISK_ROOMS } from '../../replica/full-disk-handler.ts';
 import { HALT_CAUSES } from '../../replica/halt.ts';
+import { lineageSchema } from './lineage.ts';
 
 export const DISK_HEADERS = {
   claim: 'x-raftkv-disk',
@@ -67,6 +68,10 @@ const claimSchema = lazyValue(() =>
     isFirstStart: z.boolean().optional(),
     /** Absent if it is compacted. Only a halted node adds the checksum of its data. */
     lastEntry: z.object({ ...position, time: z.number(), checksum: z.number().optional() }).optional(),
+    // Release 0.5.0 does not send these either.
+    lineage: lineageSchema().optional(),
+    /** The leader of a node that serves. */
+    leader: nodeIdSchema.optional(),
   }),
 );
 export type DiskClaim = z.infer<ReturnType<typeof claimSchema>>;
@@ -89,7 +94,13 @@ const refusalSchema = lazyValue(() =>
 export type DiskRefusal = z.infer<ReturnType<typeof refusalSchema>>;
 
 const reportSchema = lazyValue(() =>
-  z.object({ ...position, state: diskState(), room: z.enum(DISK_ROOMS), life: idSchema().optional() }),
+  z.object({
+    ...position,
+    state: diskState(),
+    room: z.enum(DISK_ROOMS),
+    life: idSchema().optional(),
+    lineage: lineageSchema().optional(),
+  }),
 );
 /** The durable term, and the last index that is both committed and durable. */
 export type DiskReport = z.infer<ReturnType<typeof reportSchema>>;

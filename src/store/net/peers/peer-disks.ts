@@ -3,13 +3,21 @@
  * (docs/decisions/0017-one-disk.md).
  */
 import type { NodeId } from '../../../base/brand.ts';
-import { sameUrl } from '../../../base/same-url.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
-import { isVerdict } from '../../replica/halt.ts';
 import type { ProcessAddress, RefusedCopy } from '../../replica/status.ts';
 import { MAX_SILENT_MS } from '../../replica/status.ts';
-import { type Applicant, adoptDisk, judgeDisk, type KnownDisk } from './disk-judge.ts';
-import { type DiskPosition, type DiskRefusal, type DiskReport, isAtLeast } from './disk-messages.ts';
+import {
+  type Applicant,
+  adoptDisk,
+  type DiskVerdict,
+  type Evidence,
+  type Holder,
+  judgeApplicant,
+  type KnownDisk,
+  processOf,
+} from './disk-judge.ts';
+import { type DiskPosition, type DiskReport, isAtLeast } from './disk-messages.ts';
+import type { Lineage } from './lineage.ts';
 
 /** Two processes are copies once both were heard for this long. A process that has ended may leave unread messages. */
 const OVERLAP_MS = 2_000;
@@ -18,11 +26,10 @@ const MAX_OVERLAP_STEP_MS = 1_000;
 /** A refused copy dials about once a second. */
 const COPY_SHOWN_MS = 10_000;
 
-export type DiskVerdict = Omit<DiskRefusal, 'by'> & { readonly hint: string };
-
 export interface PeerDisksOptions {
   readonly known: ReadonlyMap<NodeId, KnownDisk>;
   readonly now: () => number;
+  readonly lineage: () => Lineage;
   /** The member's address in the log, or else in node.json. */
   readonly memberUrl: (peer: NodeId) => string;
   /** Called when `known` should be saved immediately: a peer has begun a new run, or its connection has ended. */
@@ -32,12 +39,8 @@ export interface PeerDisksOptions {
 }
 
 /** The process from which this node accepts a member's messages. */
-export interface AdmittedProcess {
-  readonly applicant: Applicant;
+export interface AdmittedProcess extends Holder {
   heardAt: number;
-  report: DiskReport | null;
-  /** Null until the process has shown that it hears this node and has data. */
-  disk: KnownDisk | null;
 }
 
 interface Refusal {
@@ -63,41 +66,32 @@ export class PeerDisks {
     return this.#known;
   }
 
-  /** Returns why a process may not connect as `peer`; null if it may. */
-  judge(peer: NodeId, applicant: Applicant): DiskVerdict | null {
-    const halt = applicant.claim?.halt;
-    const halted = halt === undefined ? null : { hint: `${peer} has stopped serving` };
-    // A node that was refused is judged by its disk again, so that a verdict ends when its reason does.
-    if (halted !== null && !isVerdict(halt)) return halted;
-    const holder = this.holderOf(peer);
-    const isOlder = this.isOlder(peer, applicant);
-    const isSameProcess = holder !== null && processOf(holder.applicant) === processOf(applicant);
-    // A handshake that was given up may arrive after the one that replaced it.
-    if (isSameProcess) return isOlder ? { hint: `this handshake of ${peer} is out of date` } : halted;
-    if (holder === null && !isOlder) return halted;
-
-    const member = holder?.applicant ?? this.#known.get(peer) ?? applicant;
-    const earlier = this.#recent(peer).find(({ process }) => process === processOf(applicant));
-    const overlapMs = measureOverlap(holder, earlier);
-    const hasOverlap = holder !== null && overlapMs > OVERLAP_MS;
-    const isSecond = hasOverlap || (holder !== null && !isSameAddress(member, applicant));
-    const isProven = hasOverlap || (isOlder && earlier !== undefined);
-    const copy = { kind: isSecond ? 'second' : 'older', copy: addressOf(applicant), member: addressOf(member) } as const;
-    this.#noteRefusal(peer, earlier, { process: processOf(applicant), overlapMs, copy: isProven ? copy : null });
-
-    const hint =
-      holder === null
-        ? `a newer state of the disk of ${peer} was seen at ${member.url}`
-        : `another process of ${peer} is connected from ${member.ip}, with the address ${member.url}`;
-    // An empty disk on either side has promised nothing, so the applicant may follow when the holder has gone.
-    const isRival = hasOverlap && holder.disk?.disk != null && applicant.claim?.state !== 'empty';
-    return isOlder || isRival
-      ? { hint, cause: isSecond ? 'second-copy' : 'older-disk', url: member.url, ...(isOlder && { isOlder }) }
-      : { hint };
+  get admitted(): ReadonlyMap<NodeId, AdmittedProcess> {
+    return this.#admitted;
   }
 
-  isOlder(peer: NodeId, applicant: Applicant): boolean {
-    return judgeDisk(this.#known.get(peer), applicant, this.#options.memberUrl(peer)) === 'older';
+  /** Returns why a process may not connect as `peer`; null if it may. */
+  judge(peer: NodeId, applicant: Applicant): DiskVerdict | null {
+    const evidence = this.evidenceOn(peer);
+    const earlier = this.#recent(peer).find(({ process }) => process === processOf(applicant));
+    const overlapMs = measureOverlap(this.holderOf(peer), earlier);
+    const hasOverlap = overlapMs > OVERLAP_MS;
+    const judged = judgeApplicant(evidence, applicant, hasOverlap);
+    if (judged?.copy === undefined) return judged;
+    const { copy: kind, ...verdict } = judged;
+    const copy = {
+      kind,
+      copy: addressOf(applicant),
+      member: addressOf(evidence.holder?.applicant ?? evidence.known ?? applicant),
+    };
+    const isProven = hasOverlap || (verdict.isOlder === true && earlier !== undefined);
+    this.#noteRefusal(peer, earlier, { process: processOf(applicant), overlapMs, copy: isProven ? copy : null });
+    return verdict;
+  }
+
+  evidenceOn(peer: NodeId): Evidence {
+    const { lineage, memberUrl } = this.#options;
+    return { peer, known: this.#known.get(peer), memberUrl: memberUrl(peer), holder: this.holderOf(peer), lineage: lineage() };
   }
 
   /** Called for an accepted connection. It replaces the member's earlier one. */
@@ -189,7 +183,4 @@ function measureOverlap(holder: AdmittedProcess | null, earlier: Refusal | undef
   return earlier.overlapMs + Math.min(stepMs, MAX_OVERLAP_STEP_MS);
 }
 
-/** A virtual machine that was cloned with its memory has the same process id, and older releases send none. */
-const processOf = ({ claim, ip, url }: Applicant): string => `${claim?.process ?? url} ${ip}`;
 const addressOf = ({ url, ip }: ProcessAddress): ProcessAddress => ({ url, ip });
-const isSameAddress = (one: ProcessAddress, other: ProcessAddress): boolean => sameUrl(one.url, other.url) && one.ip === other.ip;

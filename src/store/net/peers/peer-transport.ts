@@ -17,7 +17,7 @@ import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { FrameSocket } from '../socket.ts';
 import type { Applicant } from './disk-judge.ts';
 import { type DiskReport, encodeDiskReport } from './disk-messages.ts';
-import type { PeerDisks } from './peer-disks.ts';
+import type { AdmittedProcess, PeerDisks } from './peer-disks.ts';
 import { type DiskHandshake, type PeerAddress, PeerLink } from './peer-link.ts';
 import { type PeerHost, PeerSocket } from './peer-socket.ts';
 import { MAX_VOTE_HOLD_MS, VoteHold } from './vote-hold.ts';
@@ -27,6 +27,8 @@ export interface DiskGate extends DiskHandshake {
   readonly peers: PeerDisks;
   applicant(peer: NodeId, route: PeerRoute): Applicant;
   report(): DiskReport;
+  /** Whether a message of an admitted process may reach the replica. */
+  accepts(sender: AdmittedProcess, message: RaftMessage): boolean;
 }
 
 export interface PeerTransportOptions {
@@ -190,8 +192,7 @@ export class PeerTransport implements RaftTransport {
       pingMs,
       log,
       onMessage: (message) => {
-        if (admitted) disks?.peers.received(admitted, message);
-        this.#votes.receive(message);
+        if (!admitted || disks?.accepts(admitted, message)) this.#votes.receive(message);
       },
       onPart: () => {
         peer.link.keepAlive();

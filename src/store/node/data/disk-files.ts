@@ -9,6 +9,7 @@ import { errorMessageOf, systemErrorCodeOf, toError } from '../../../base/cluste
 import { lazyValue } from '../../../base/once.ts';
 import { type KnownDisk, knownDiskSchema } from '../../net/peers/disk-judge.ts';
 import { type DiskHistory, diskHistorySchema, MAX_RUNS } from '../../net/peers/disk-messages.ts';
+import { type Lineage, lineageSchema } from '../../net/peers/lineage.ts';
 import { type Halt, isVerdict } from '../../replica/halt.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
@@ -17,6 +18,7 @@ import { toStorageError } from '../../storage/storage-error.ts';
 import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../node-log.ts';
+import type { FileReader } from './file-reader.ts';
 import { hasFirstStartMark } from './first-start-mark.ts';
 import { isNodeStateEmpty } from './recovered-state.ts';
 
@@ -47,7 +49,9 @@ const ownDiskSchema = lazyValue(() =>
     outdated: haltSchema().optional(),
   }),
 );
-const peerDisksSchema = lazyValue(() => z.object({ peers: z.record(z.string(), knownDiskSchema()) }));
+const peerDisksSchema = lazyValue(() =>
+  z.object({ peers: z.record(z.string(), knownDiskSchema()), lineage: lineageSchema().optional() }),
+);
 
 export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 
@@ -82,25 +86,46 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
   }
 }
 
-export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encode({ clusterId, ...own });
-
-export function readPeerDisks(place: DataPlace, log: NodeLogger): ReadonlyMap<NodeId, KnownDisk> {
-  const stored = read(place, PEER_DISKS_FILE, peerDisksSchema(), log);
-  return new Map(Object.entries(stored?.peers ?? {}).map(([id, known]) => [asNodeId(id), known]));
+/** The verdict that the disk of a stopped node is out of date, if it has stored one. */
+export function readVerdict(files: FileReader, dataDir: string): Halt | undefined {
+  try {
+    return ownDiskSchema().parse(decode(files.read(join(dataDir, DISK_FILE)))).outdated;
+  } catch {
+    return undefined;
+  }
 }
 
-export const encodePeerDisks = ({ clusterId }: DataPlace, known: ReadonlyMap<NodeId, KnownDisk>): string =>
-  encode({ clusterId, peers: Object.fromEntries(known) });
+export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encode({ clusterId, ...own });
+
+/** What a node compares the disks of its peers with. */
+export interface SeenDisks {
+  readonly known: ReadonlyMap<NodeId, KnownDisk>;
+  readonly lineage: Lineage;
+}
+
+export function readPeerDisks(place: DataPlace, log: NodeLogger): SeenDisks {
+  const { peers = {}, lineage = [] } = read(place, PEER_DISKS_FILE, peerDisksSchema(), log) ?? {};
+  return { known: new Map(Object.entries(peers).map(([id, known]) => [asNodeId(id), known])), lineage };
+}
+
+export const encodePeerDisks = ({ clusterId }: DataPlace, { known, lineage }: SeenDisks): string =>
+  encode({ clusterId, peers: Object.fromEntries(known), lineage });
 
 const checksumOf = (contents: object): number => crc32(JSON.stringify(contents));
 
 const encode = (contents: object): string => `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
 
-/** Returns null for a file that is missing, damaged or of another cluster. The files of release 0.4.0 have no checksum. */
+/** The files of release 0.4.0 have no checksum. */
+function decode(bytes: Buffer): { readonly clusterId?: unknown } {
+  const { checksum, ...stored } = JSON.parse(bytes.toString());
+  if (checksum !== undefined && checksum !== checksumOf(stored)) throw new Error('its checksum is wrong');
+  return stored;
+}
+
+/** Returns null for a file that is missing, damaged or of another cluster. */
 function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>, log: NodeLogger): T | null {
   try {
-    const { checksum, ...stored } = JSON.parse(host.files.read(join(dataDir, name)).toString());
-    if (checksum !== undefined && checksum !== checksumOf(stored)) throw new Error('its checksum is wrong');
+    const stored = decode(host.files.read(join(dataDir, name)));
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
   } catch (error) {
     if (systemErrorCodeOf(error) !== 'ENOENT') log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });

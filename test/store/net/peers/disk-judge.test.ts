@@ -1,6 +1,17 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { adoptDisk, isEarlierImage, judgeDisk, type KnownDisk } from '../../../../src/store/net/peers/disk-judge.ts';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import {
+  adoptDisk,
+  type Evidence,
+  isEarlierImage,
+  isLeftBehind,
+  judgeApplicant,
+  judgeDisk,
+  type KnownDisk,
+  mayInstall,
+  weighRefusal,
+} from '../../../../src/store/net/peers/disk-judge.ts';
 import { type DiskClaim, MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
 import { applicantOf, claimOf, HERE, run, THERE } from './claims.ts';
 
@@ -15,6 +26,8 @@ it.each<[string, Partial<DiskClaim>, string]>([
   ['more restarts than the history holds', { runs: [run(40, 3, 20)] }, 'current'],
   ['an empty disk', { disk: 'B', state: 'empty', last: { term: 0, index: 0 } }, 'current'],
   ['a new disk that is being filled', { disk: 'B', last: { term: 3, index: 2 } }, 'current'],
+  ['a new disk that was filled', { disk: 'B', isServing: false, lastEntry: { term: 3, index: 20, time: 0 } }, 'current'],
+  ['a former disk that this node never saw', { disk: 'Y', isServing: false, last: { term: 9, index: 10 } }, 'older'],
   ['data that have lost their history', { disk: 'B', beganEmpty: false }, 'current'],
   [
     'a disk that a serving majority has continued',
@@ -82,4 +95,27 @@ it('never refuses a disk that only went forward, whichever of its steps the judg
       }
     }),
   );
+});
+
+const EVIDENCE: Evidence = { peer: asNodeId('n3'), known: undefined, memberUrl: HERE, holder: null, lineage: [[3, 5, 20, 1]] };
+const REHEARSED = claimOf({ lineage: [[3, 5, 60, 2]] });
+
+it('refuses another history without having seen the member, and gives way only if that history serves', () => {
+  expect(judgeApplicant(EVIDENCE, applicantOf(REHEARSED), false)?.hint).toContain('another history');
+  expect([false, true].map((isServing) => isLeftBehind(EVIDENCE, { ...REHEARSED, isServing }))).toEqual([false, true]);
+});
+
+it.each([
+  ['an older disk', { cause: 'older-disk' }, false, true],
+  ['a second copy', { cause: 'second-copy' }, false, false],
+  ['a second copy that is also older', { cause: 'second-copy', isOlder: true }, false, true],
+  ['a node that serves', { cause: 'older-disk' }, true, false],
+  ['a node that another history refuses', { cause: 'older-disk', by: REHEARSED }, false, false],
+] as const)('decides whether %s takes its disk for outdated', (_, refusal, isServing, isOutdated) => {
+  expect(weighRefusal(EVIDENCE, { by: claimOf(), ...refusal }, isServing)).toMatchObject({ isOutdated });
+});
+
+it('takes a snapshot only from an older release, or from a sender that has reported the entries which it replaces', () => {
+  const senders = [undefined, [[3, 5, 20, 1]], [[3, 5, 19, 1]], REHEARSED.lineage] as const;
+  expect(senders.map((lineage) => mayInstall(EVIDENCE.lineage, lineage, 50))).toEqual([true, true, false, false]);
 });

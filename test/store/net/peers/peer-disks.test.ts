@@ -14,6 +14,7 @@ function connected(report: DiskReport | null = REPORT) {
   const disks = new PeerDisks({
     known: new Map(),
     now: () => world.now,
+    lineage: () => [],
     memberUrl: () => HERE,
     onMilestone: () => {},
     onReport: (_, reported) => world.full.push(reported?.room ?? 'free'),

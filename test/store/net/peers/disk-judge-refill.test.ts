@@ -1,31 +1,24 @@
 import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
-import type { DiskClaim, DiskReport } from '../../../src/store/net/peers/disk-messages.ts';
-import { PeerDisks } from '../../../src/store/net/peers/peer-disks.ts';
-import { maySetAside } from '../../../src/store/node/refill-rule.ts';
-import type { Replica } from '../../../src/store/replica/replica.ts';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { type Guarantor, maySetAside } from '../../../../src/store/net/peers/disk-judge.ts';
+import type { DiskClaim, DiskReport } from '../../../../src/store/net/peers/disk-messages.ts';
+import { PeerDisks } from '../../../../src/store/net/peers/peer-disks.ts';
 
 const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
 const NOW = { term: 5, index: 50 };
 const EARLIER = { term: 4, index: 40 };
 
 const LEADER = {
-  halted: null,
-  states: { isStopped: false },
-  disk: { state: 'whole' },
-  terms: () => [NOW.term],
-  entries: () => [{ ...NOW, time: 1, data: 'real' }],
-  coreStatus: () => ({
+  log: { compactedIndex: 0, commitIndex: NOW.index, termAt: () => NOW.term, entries: () => [{ ...NOW, time: 1, data: 'real' }] },
+  status: {
     id: 'n1',
     role: 'leader',
     term: NOW.term,
-    compactedIndex: 0,
-    commitIndex: NOW.index,
     lastIndex: NOW.index,
     configuration: { voters: ['n1', N2, N3], outgoing: [], learners: [] },
-  }),
-} as unknown as Replica;
+  },
+} as unknown as Guarantor;
 
 const claimOf = (run: string, last: typeof NOW): DiskClaim => ({
   disk: run,
@@ -40,13 +33,20 @@ const claimOf = (run: string, last: typeof NOW): DiskClaim => ({
 
 /** Asks the leader about a claim of n3, which has left. `ofN2` is the last report of n2, or null if it has left too. */
 function allows(claim: DiskClaim, ofN2: Partial<DiskReport> | null = {}): boolean {
-  const peers = new PeerDisks({ known: new Map(), now: () => 0, memberUrl: () => '', onMilestone: () => {}, onReport: () => {} });
+  const peers = new PeerDisks({
+    known: new Map(),
+    now: () => 0,
+    lineage: () => [[4, 30, 45, 1]],
+    memberUrl: () => '',
+    onMilestone: () => {},
+    onReport: () => {},
+  });
   for (const id of [N2, N3]) {
     const admitted = peers.admit(id, { claim: claimOf(id, NOW), url: '', ip: '' });
     peers.reported(id, admitted, { ...NOW, state: 'whole', room: 'free', ...(id === N2 && ofN2) });
     if (id === N3 || ofN2 === null) peers.closed(id, admitted);
   }
-  return maySetAside(LEADER, peers, N3, claim);
+  return maySetAside({ ...LEADER, holderOf: (id) => peers.holderOf(id) }, peers.evidenceOn(N3), claim);
 }
 
 describe('the leader of three nodes', () => {
@@ -57,6 +57,10 @@ describe('the leader of three nodes', () => {
   ] as const)('allows the refill of an earlier image, but not if its other follower %s', (_, ofN2) => {
     expect(allows(claimOf(N3, EARLIER))).toBe(true);
     expect(allows(claimOf(N3, EARLIER), ofN2)).toBe(false);
+  });
+
+  it('allows no refill of a disk with another history', () => {
+    expect(allows({ ...claimOf(N3, EARLIER), lineage: [[4, 30, 40, 2]] })).toBe(false);
   });
 
   it('allows no refill of a disk that has continued in a later term', () => {
