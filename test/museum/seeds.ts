@@ -18,6 +18,6 @@ export async function isSeedSlow(seed: number): Promise<boolean> {
 
 export async function simulateSeed(seed: number, overrides: SimOptionOverrides): Promise<SimInvariantViolation | null> {
   const options = generateSimOptions(seed, { ...PLAIN, ...overrides });
-  if (overrides.folders === true && options.folders === 'none') return null;
+  if (overrides.folders && options.folders === 'none') return null;
   return (await simulateCluster({ options })).failure;
 }

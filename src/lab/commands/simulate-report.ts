@@ -32,6 +32,8 @@ export interface SimulationTotals {
   readonly snapshotsInstalled: number;
   readonly historiesGivenUp: number;
   readonly givenUpSeeds: readonly number[];
+  /** The seeds that ended at a loss through a wrong folder that no node could have recognised. */
+  readonly excusedSeeds: readonly number[];
   readonly slowest: { readonly seed: number; readonly recoveryMs: number } | null;
   /** Over the seeds that recovered: the time from healing the faults until every client was served again. */
   readonly recoveryP99Ms: number | null;
@@ -89,7 +91,7 @@ export function sumSimulationResults(
   }
   const windows = sumWindowCounts(results.map(({ figures }) => figures.windows));
   const expectsAll = results.length >= MIN_SEEDS_FOR_WINDOWS && overrides.nodes === undefined && overrides.seconds === undefined;
-  const maxUndecided = results.filter(({ figures }) => figures.historyChecked !== true);
+  const maxUndecided = results.filter(({ figures }) => figures.historyChecked !== true && figures.excuse === undefined);
   return {
     seeds: results.length,
     jobs,
@@ -110,6 +112,7 @@ export function sumSimulationResults(
     snapshotsInstalled: sum(({ figures }) => figures.snapshots.installed),
     historiesGivenUp: maxUndecided.length,
     givenUpSeeds: maxUndecided.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
+    excusedSeeds: results.filter(({ figures }) => figures.excuse !== undefined).map(({ options }) => options.seed),
     slowest,
     recoveryP99Ms: computeSimRecoveryP99Ms(results),
     recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : RECOVERY_P99_LIMIT_MS,
@@ -163,8 +166,9 @@ function describeRecovery({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals):
 
 const describeJobs = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
 
-function describeHistories({ seeds, historiesGivenUp, givenUpSeeds }: SimulationTotals): string {
-  const judged = `${formatWithCommas(seeds - historiesGivenUp)} linearizable`;
+function describeHistories({ seeds, historiesGivenUp, givenUpSeeds, excusedSeeds }: SimulationTotals): string {
+  const excused = excusedSeeds.length === 0 ? '' : `, ${excusedSeeds.length} ended by a wrong folder without a witness`;
+  const judged = `${formatWithCommas(seeds - historiesGivenUp - excusedSeeds.length)} linearizable${excused}`;
   if (historiesGivenUp === 0) return `${judged}, 0 undecided`;
   const named = givenUpSeeds.join(', ') + (historiesGivenUp > givenUpSeeds.length ? ', …' : '');
   return `${judged}, ${historiesGivenUp} undecided (seed ${named}), which is not a pass`;

@@ -1,17 +1,23 @@
 import { assert } from '../../base/assert.ts';
 import { type DiskPosition, decodeDiskReport, isAtLeast } from '../../store/net/peers/disk-messages.ts';
+import { readVerdict } from '../../store/node/data/disk-files.ts';
 import type { ProbedParts } from '../../store/node/host.ts';
-import type { RaftStatus } from '../../store/raft/messages.ts';
+import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { Halt } from '../../store/replica/halt.ts';
 import type { StateDivergence } from '../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../store/storage/memory/memory-disk.ts';
 import type { SimInvariantMonitor } from './invariant-monitor.ts';
+import { DATA_DIR } from './machine/disk.ts';
 import type { SimNetwork } from './machine/network.ts';
 import type { SimNode } from './machine/node.ts';
 import type { SimFolder } from './machine/sim-folder.ts';
 import type { SimLink } from './machine/sim-socket.ts';
 
 const SET_ASIDE_FOLDER = /^\/data\/old-/;
+const INVARIANTS = {
+  remembers: 'a node that knows that its disk is old stays halted',
+  ignoresFork: 'a folder from another history does not halt a node that can tell',
+};
 
 /** A machine whose folder lacks promises of its member. */
 interface Suspect {
@@ -26,10 +32,9 @@ interface Suspect {
 /**
  * Checks what nodes do about wrong folders (docs/decisions/0017-one-disk.md).
  *
- * No system can refuse an old copy of a disk if none of its nodes has seen the newer one. So the monitor notes which reports each
- * running node has read, and lets an old copy connect only to these witnesses. All other invariants then stay in force: a
- * write that is lost nevertheless was lost although a running peer had seen the newer disk. The monitor also checks that a node
- * halts or sets its data aside only with a reason.
+ * A witness is a running node that has read a report from a newer disk of the member, or that has committed other entries than a
+ * rehearsal. No system can refuse an old disk without one. So if a wrong folder takes part with another node before any verdict has
+ * reached it, the monitor excuses the loss that may follow. Otherwise all invariants stay in force. Its two invariants about verdicts are never excused.
  */
 export class FolderMonitor {
   readonly #network: SimNetwork;
@@ -42,6 +47,9 @@ export class FolderMonitor {
   readonly #forkedMembers = new Set<string>();
   /** Whether a node has run on a folder from which it may take the intact disks of others for older. */
   #hasHadAccuser = false;
+  /** The folders whose nodes have learned that they are old. */
+  readonly #refused = new WeakSet<SimFolder>();
+  #excuse: string | null = null;
 
   constructor(network: SimNetwork, find: (machine: string) => SimNode | undefined, referee: SimInvariantMonitor) {
     this.#network = network;
@@ -57,18 +65,59 @@ export class FolderMonitor {
   noteFolder({ kind }: SimFolder): void {
     if (kind === 'own') return;
     this.#hasHadAccuser ||= kind !== 'other-life' && kind !== 'misplaced';
-    this.#network.ports.isClosedTo = (from, to) => this.#keepsAway(from, to);
+    this.#network.ports.isClosedTo = (from, to) => this.#isClosedToClient(from, to);
   }
 
-  /** Keeps a node with its present folder away from all that have not seen its member beyond `copiedAt`. */
+  /** Notes that the present folder of a node lacks what its member has promised since `copiedAt`. */
   suspect(node: SimNode, copiedAt: DiskPosition, term: number): void {
     const replacedAt = { term, index: this.#referee.commitIndex };
     if (node.folder.kind === 'forked') this.#forkedMembers.add(node.id);
     this.#suspects.set(node.machine, { node, folder: node.folder, copiedAt, replacedAt });
   }
 
-  /** Whether `peer` runs, and has seen a newer disk of the member than the one that `node` has. */
+  /** Why no store could have kept this invariant of safety; null if it had to. */
+  excuseFor(invariant: string): string | null {
+    return Object.values(INVARIANTS).includes(invariant) ? null : this.#excuse;
+  }
+
+  delivered({ from, to }: SimLink, message: RaftMessage): void {
+    const [suspect, peer] = [this.#suspectAt(from), this.#find(to)];
+    if (suspect === undefined || peer === undefined || this.isWitness(peer, suspect.node)) return;
+    // A node that repairs its log relies on every answer, and the other monitors see nothing that a stranger does.
+    const counts = countsForQuorum(message) || !peer.keepsVote || suspect.folder.isStranger;
+    if (counts && !this.#refused.has(suspect.folder)) this.#excuse ??= `${to} could not know that the folder of ${from} is wrong`;
+  }
+
+  /** A process may end before its verdict is on the disk, and a flipped bit may destroy it. */
+  restarted({ disk, folder }: SimNode): void {
+    if (this.#refused.has(folder) && readVerdict(disk.files, DATA_DIR) === undefined) this.#refused.delete(folder);
+  }
+
+  /** Whether a rehearsal's folder has halted an intact node, which then needs an operator. */
+  isMisled({ folder, replica }: SimNode): boolean {
+    const { cause, peer = '' } = replica?.halted ?? {};
+    return folder.kind === 'own' && cause === 'older-disk' && this.#forkedMembers.has(peer);
+  }
+
+  /** Called after each turn of a node, before the other monitors see it. */
+  checkVerdict(node: SimNode, { configuration, role }: RaftStatus): void {
+    const { folder, id, replica } = node;
+    const { cause, peer = '' } = replica?.halted ?? {};
+    if (folder.kind === 'outdated') {
+      assert(cause !== undefined || !this.#refused.has(folder), INVARIANTS.remembers, () => id);
+      if (cause === 'older-disk') this.#refused.add(folder);
+      if (role !== 'follower' && configuration.voters.length === 1)
+        this.#excuse ??= `the old folder of ${id} names no other voter`;
+    } else if (cause === 'older-disk') {
+      const accuser = this.#suspectAt(peer)?.node;
+      assert(accuser?.folder.kind !== 'forked' || !this.isWitness(node, accuser), INVARIANTS.ignoresFork, () => ({ id, peer }));
+    }
+  }
+
+  /** Whether `peer` runs, and can tell that the folder of `node` is wrong. */
   isWitness(peer: SimNode, node: SimNode): boolean {
+    const hasPassedFork = ({ parts }: SimNode): boolean => (parts?.replica.log.commitIndex ?? 0) >= node.folder.forkedAt;
+    if (node.folder.kind === 'forked') return !peer.folder.isStranger && hasPassedFork(peer) && hasPassedFork(node);
     const seen = peer.parts === null ? undefined : this.#reports.get(peer.parts)?.get(node.id);
     const suspect = this.#suspectAt(node.machine);
     return seen !== undefined && suspect !== undefined && !isAtLeast(suspect.copiedAt, seen);
@@ -89,11 +138,8 @@ export class FolderMonitor {
     assert(hasReason, 'a node with an intact disk does not halt', () => ({ id, halt }));
   }
 
-  /** A node with a new disk may admit a folder from another history. It then rightly reports a difference, but must go on serving. */
   diverged({ folder, id }: SimNode, found: StateDivergence): void {
-    const isAboutFork = found.from.length > 0 && found.from.every((peer) => this.#forkedMembers.has(peer));
-    const isExpected = isAboutFork && !folder.isOfFirstStart && !found.stopped;
-    assert(folder.isStranger || isExpected, 'replicas find no difference between their states', () => ({ id, found }));
+    assert(folder.isStranger, 'replicas find no difference between their states', () => ({ id, found }));
   }
 
   diskStepped({ folder, id, parts }: SimNode, { operation, path }: PendingSimDiskOperation): void {
@@ -105,6 +151,7 @@ export class FolderMonitor {
     const isRefused = kind === 'outdated' || kind === 'forked' || (kind === 'own' && this.#hasHadAccuser);
     assert(isRefused && isHeld, 'a node sets aside only data that its cluster has', () => ({ id, kind, index, term }));
     this.#referee.diskLost(id);
+    this.#refused.delete(folder);
     folder.isBeingSetAside = true;
   }
 
@@ -120,13 +167,14 @@ export class FolderMonitor {
     return suspect !== undefined && suspect.node.folder === suspect.folder && suspect.folder.kind !== 'own' ? suspect : undefined;
   }
 
-  /** A node sends Raft messages only on the connections that it has opened. */
-  #keepsAway(from: string, to: string): boolean {
-    const peer = this.#find(to);
-    const suspect = this.#suspectAt(from);
-    if (peer === undefined) return false;
-    if (suspect !== undefined) return !this.isWitness(peer, suspect.node);
-    // The model knows one history, so no client may reach a node outside it.
-    return peer.folder.isStranger && this.#find(from) === undefined;
+  /** The model knows one history, so no client may reach a node outside it. */
+  #isClosedToClient(from: string, to: string): boolean {
+    return this.#find(to)?.folder.isStranger === true && this.#find(from) === undefined && !this.#suspects.has(from);
   }
+}
+
+/** Whether the message can help to elect a leader, to commit an entry or to confirm a read. */
+function countsForQuorum(message: RaftMessage): boolean {
+  if (message.type === 'vote-reply') return message.granted && !message.preVote;
+  return message.type === 'vote-request' ? !message.preVote : message.type === 'append-reply';
 }

@@ -126,7 +126,7 @@ export interface SimOptionOverrides {
   /** Whether the nodes are in distant regions: in every seed (true), in none (false), or in some (absent). */
   readonly distant?: boolean;
   /** Whether data folders are mixed up: in every seed that allows it (true), in none (false), or in some (absent). */
-  readonly folders?: boolean;
+  readonly folders?: boolean | WrongFolders;
   /** Default: some seeds draw one. */
   readonly hardship?: Hardship | null;
   /** Default: most seeds have bursts. */
@@ -232,18 +232,23 @@ function addPrograms(options: SimOptions, { programs = drawLastClientFault(optio
   return fits ? { ...options, programs } : options;
 }
 
-/** Folders are mixed up only while the members stay the same, so that it is clear which of them are a minority. */
+/** While the members change, only a minority gets wrong folders, since a schedule cannot know which nodes will be a majority. */
 function drawDiskTrouble(
   usual: UsualOptions,
   overrides: SimOptionOverrides,
 ): Pick<SimOptions, 'folders' | 'hardship' | 'lostDisks'> {
   const { differences, lostDisks, memberChanges, nodes, seed } = usual;
   const { hardship = chooseHardship(seed) } = overrides;
-  const allowsFolders = nodes >= 3 && memberChanges === 0 && differences.wrongList === null && lostDisks !== 'majority';
-  const folders = allowsFolders ? chooseWrongFolders(seed, overrides.folders) : 'none';
+  const allowsFolders = nodes >= 3 && differences.wrongList === null && lostDisks !== 'majority';
+  const drawn = allowsFolders ? chooseWrongFolders(seed, overrides.folders) : 'none';
+  const folders = drawn !== 'none' && memberChanges > 0 ? 'minority' : drawn;
   // A disk that takes longer than two election timeouts counts as stuck.
   const isTooSlow = hardship === 'slow-disks' && differences.timeouts === 'each process';
-  return { folders, hardship: isTooSlow ? null : hardship, lostDisks: folders === 'all' ? 'none' : lostDisks };
+  return {
+    folders,
+    hardship: isTooSlow ? null : hardship,
+    lostDisks: folders === 'none' || folders === 'minority' ? lostDisks : 'none',
+  };
 }
 
 /** Gives some seeds an older release, and either values at the real limits or small limits and shared sessions. */

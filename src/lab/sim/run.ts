@@ -74,6 +74,8 @@ export interface SimStatistics {
   readonly convergenceMs: number | null;
   /** False if the search budget of the linearizability check was too small; null if the check did not start. */
   readonly historyChecked: boolean | null;
+  /** Set if the run ended at a loss that no store could have prevented (folder-monitor.ts). */
+  readonly excuse?: string;
 }
 
 const SUPERVISOR_MS = 500;
@@ -112,6 +114,8 @@ class Simulation {
   #convergenceMs: number | null = null;
   #historyChecked: boolean | null = null;
   #halted = false;
+  #hasTimedOut = false;
+  #excuse: string | null = null;
 
   constructor(setting: SimRunOptions) {
     const { options, plants } = setting;
@@ -185,7 +189,10 @@ class Simulation {
       await this.#recover();
       this.#checkEnd();
     } catch (error) {
-      failure = this.#failureOf(error);
+      const isOfSafety = error instanceof InvariantViolation && !this.#hasTimedOut;
+      this.#excuse = isOfSafety ? this.#cluster.folders.excuseFor(error.invariant) : null;
+      if (this.#excuse === null) failure = this.#failureOf(error);
+      else this.#trace.note('sim', `ends early, because ${this.#excuse}: ${errorMessageOf(error)}`);
     }
     const { options } = this.#setting;
     const figures = this.#statistics();
@@ -203,7 +210,8 @@ class Simulation {
     this.#bursts?.calm();
     await this.#correctFolders();
     await this.#injectUnhealedFault();
-    if (this.#setting.options.lostDisks === 'majority' && (await this.#checkHalt())) return;
+    const { folders, lostDisks } = this.#setting.options;
+    if ([folders, lostDisks].includes('majority') && (await this.#checkHalt())) return;
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
     await this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
@@ -239,10 +247,9 @@ class Simulation {
     const { folders } = this.#injector;
     await this.#until('an outdated folder is refilled without an operator', () => !folders.expectsRefill);
     const stopped = folders.stopWrongNodes();
-    if (this.#setting.options.folders !== 'none') await this.#waitUnchanged(2 * SUPERVISOR_MS);
-    folders.trustIntactNodes();
+    folders.trustMisledNodes();
     const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
-    if (stopped.length > 0 && intact.length > cluster.nodes.size / 2)
+    if (stopped.length > 0 && intact.length > cluster.nodes.size / 2 && cluster.canSpareDisks([]))
       await this.#expectProgress('a majority of intact disks serves once the wrong nodes are gone');
     folders.returnFolders(stopped);
   }
@@ -373,7 +380,8 @@ class Simulation {
 
   async #until(what: string, done: () => boolean): Promise<void> {
     const limitMs = PROGRESS_MS * this.#slowdown;
-    assert(await this.#cluster.until(done, limitMs), what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
+    this.#hasTimedOut = !(await this.#cluster.until(done, limitMs));
+    assert(!this.#hasTimedOut, what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
   }
 
   #checkEnd(): void {
@@ -436,6 +444,7 @@ class Simulation {
       progressMs: this.#progressMs,
       convergenceMs: this.#convergenceMs,
       historyChecked: this.#historyChecked,
+      ...(this.#excuse !== null && { excuse: this.#excuse }),
     };
   }
 }

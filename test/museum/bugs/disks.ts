@@ -3,6 +3,16 @@ import type { Bug } from '../bug.ts';
 /** A follower that has the lost write halts when the leader contradicts it. */
 const LOSES_A_WRITE = /holds everything committed|holds what is committed|all commit the same entry|intact disk does not halt/;
 
+/** The verdict on a disk ends like the one on a second process. */
+const VERDICT_EXPIRES: Bug['edits'] = [
+  { file: 'store/node/disk-guard.ts', find: 'if (isOutdated && !this.#overruled.has(peer))', replace: 'if (false)' },
+  {
+    file: 'store/node/disk-guard.ts',
+    find: "isSecondCopy ? { cause: 'second-copy',",
+    replace: 'isSecondCopy || isOutdated ? { cause: refusal.cause,',
+  },
+];
+
 /** Wrong folders, and disks that are full, slow or damaged. */
 export const DISK_BUGS: readonly Bug[] = [
   {
@@ -50,16 +60,36 @@ export const DISK_BUGS: readonly Bug[] = [
     source: 'release 0.4.0',
     edits: [
       {
-        file: 'store/node/suspension.ts',
-        find: 'const before = this.reason;',
-        replace: 'const before = this.reason;\n    if (before !== null) return;',
+        file: 'store/net/peers/disk-judge.ts',
+        find: '!isServing && !refusesDisk(evidence, applicantOf(by))',
+        replace: '!isServing',
       },
     ],
-    caught: {
-      by: 'simulation',
-      breaks: /once the wrong nodes are gone|healed nodes become equal|healed cluster makes progress/,
-      folders: true,
-    },
+    caught: { by: 'simulation', breaks: /does not halt a node that can tell/, folders: 'rehearsal' },
+  },
+  {
+    name: 'refused-disk-votes-later',
+    title: 'A restored disk is refused, and votes five seconds after the peer that refused it has begun to hang',
+    source: 'release 0.5.0',
+    edits: VERDICT_EXPIRES,
+    caught: { by: 'simulation', breaks: /knows that its disk is old/, folders: 'one', nodes: 3 },
+  },
+  {
+    name: 'old-majority-serves',
+    title: 'Two restored disks serve their old data while the intact node reboots',
+    source: 'release 0.5.0',
+    edits: VERDICT_EXPIRES,
+    caught: { by: 'simulation', breaks: /knows that its disk is old/, folders: 'majority', nodes: 3 },
+  },
+  {
+    name: 'rehearsal-overwrites-intact-nodes',
+    title: "After two disks were replaced, a rehearsal's folder is admitted, and its data replace those of an intact node",
+    source: 'release 0.5.0',
+    edits: [
+      { file: 'store/net/peers/lineage.ts', find: 'return own.some(', replace: 'return false && own.some(' },
+      { file: 'store/net/peers/disk-judge.ts', find: 'known.index === 0 || storesVerdicts(claim)', replace: 'true' },
+    ],
+    caught: { by: 'simulation', breaks: /commit|same state|no difference/, folders: 'rehearsal', nodes: 3 },
   },
   {
     name: 'lost-files-unnoticed',

@@ -1,17 +1,25 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
+import { encodeKvCommand } from '../../../store/kv/command-text.ts';
 import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
 import type { SimCluster } from '../machine/cluster.ts';
-import type { SimNode } from '../machine/node.ts';
+import { type SimNode, simDeadlineFromNow } from '../machine/node.ts';
 import { type FolderKind, SimFolder } from '../machine/sim-folder.ts';
 
 const POLL_MS = 100;
 /** The file watch looks twice a second, by a clock that may run at less than half its rate. */
 const NOTICE_MS = 3_000;
+const ROLLED_BACK_MS = 1_000;
+/** Longer than every timeout of the guard. */
+const LONG_SILENCE_MS = 7_000;
 const REHEARSED_TERM_MS = 150;
+const MAX_REHEARSED_WRITES = 40;
 
 type Later = (delayMs: number, run: () => void) => void;
+
+const highest = (nodes: readonly SimNode[], of: 'term' | 'lastIndex'): number =>
+  Math.max(...nodes.map(({ parts }) => parts?.replica.coreStatus()[of] ?? 0));
 
 /** Nodes can tell two lives apart only once their disks hold the ids. */
 const hasLife = ({ parts }: SimNode): boolean => parts?.status().life !== undefined;
@@ -59,6 +67,36 @@ export class FolderOperator {
     this.#later(downMs, () => (isFlagged && node.folder === copy ? node.startAsNew(true) : node.start()));
   }
 
+  /**
+   * Takes `nodes`, which may be a majority, back by a second in which the `absent` nodes are down. Once the old disks have been
+   * refused, the other nodes hang or reboot for a long time, and the absent ones return.
+   */
+  rollBack(nodes: readonly SimNode[], absent: readonly SimNode[], silence: 'hang' | 'reboot'): void {
+    const cluster = this.#cluster;
+    const isReady = (): boolean =>
+      nodes.every((node) => this.#isPlain(node) && node.hasEntries) && cluster.canLoseDisks(nodes.map(({ id }) => id));
+    const areRefused = (): boolean => nodes.every(({ replica }) => replica?.halted?.cause === 'older-disk');
+    const silenceWitnesses = (): void => {
+      for (const witness of [...cluster.nodes.values()].filter((node) => !nodes.includes(node) && !absent.includes(node))) {
+        if (silence === 'hang') witness.pause();
+        else witness.crash('it reboots');
+        this.#later(LONG_SILENCE_MS, () => (silence === 'hang' ? witness.resume() : witness.start()));
+      }
+      for (const node of absent) node.start();
+    };
+    const restore = (copies: ReadonlyMap<SimNode, SimFolder>): void => {
+      for (const [node, copy] of copies) this.#install(node, copy, 'outdated');
+      for (const node of nodes) node.start();
+      this.#when(areRefused, silenceWitnesses);
+    };
+    this.#when(isReady, () => {
+      cluster.folders.watchReports();
+      for (const node of absent) node.crash();
+      const copies = new Map(nodes.map((node) => [node, node.folder.copy()]));
+      this.#later(ROLLED_BACK_MS, () => this.#when(isReady, () => restore(copies)));
+    });
+  }
+
   /** Starts a copy on a second machine. Unless its node.json names its new address, the peers cannot reach it. */
   clone(node: SimNode, age: number, hasOwnAddress: boolean, forMs: number): void {
     const copy = this.#copyOf(node, age);
@@ -67,7 +105,7 @@ export class FolderOperator {
     const { folders, network } = this.#cluster;
     copy.kind = 'clone';
     const clone = this.#cluster.createStranger(node.id, copy, { network, machine, host: hasOwnAddress ? machine : node.id });
-    if (hasOwnAddress || copy.durability.reach.term === 0) folders.suspect(clone, copy.durability.reach, 0);
+    folders.suspect(clone, copy.durability.reach, 0);
     this.#note(machine, 'starts with a copy of the folder');
     this.#run([clone], forMs);
   }
@@ -130,11 +168,19 @@ export class FolderOperator {
     this.#liveAnotherLife(nodes, elections, gapMs);
   }
 
-  /** A copy of the whole cluster runs by itself for `forMs`. Then `node` gets its folder from that copy. */
-  rehearse(node: SimNode, forMs: number): void {
+  /**
+   * A copy of the whole cluster runs by itself for `forMs`, and takes writes. Then `node` gets its folder from that copy.
+   *
+   * The nodes of `newDisks` lose their disks meanwhile, one after the other. That rehearsal is the hardest to tell from the real
+   * cluster: it stays in the same term, its log is longer, and the real leader is down when its folder arrives.
+   */
+  rehearse(node: SimNode, forMs: number, newDisks: readonly SimNode[]): void {
     const cluster = this.#cluster;
-    const originals = [...cluster.nodes.values()];
-    if (!originals.every((each) => this.#isPlain(each) && each.hasEntries)) return;
+    const originals = cluster.members;
+    if (!originals.every((each) => this.#isPlain(each) && each.hasEntries)) {
+      this.#later(POLL_MS, () => this.rehearse(node, forMs, newDisks));
+      return;
+    }
     cluster.folders.watchReports();
     const copiedAt = node.folder.durability.reach;
     const network = cluster.createOtherNetwork(`rehearsal at ${cluster.queue.now}`);
@@ -144,20 +190,34 @@ export class FolderOperator {
       return cluster.createStranger(id, copy, { network, machine: id, host: id });
     });
     this.#run(cast, forMs);
-    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) this.#later(atMs, () => this.#changeLeader(cast));
+    const keepsPace = newDisks.length > 0;
+    const waiting = [...newDisks];
+    const step = (): void => {
+      const lag = (of: 'term' | 'lastIndex'): number => highest(originals, of) - highest(cast, of);
+      this.#rehearseWrites(cast, keepsPace ? Math.min(MAX_REHEARSED_WRITES, lag('lastIndex') + MAX_REHEARSED_WRITES) : 1);
+      if (!keepsPace || lag('term') > 0) this.#changeLeader(cast);
+      else if (lag('term') < 0) this.#changeLeader(originals);
+      if (waiting[0] !== undefined && this.#replaceDisk(waiting[0])) waiting.shift();
+    };
+    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) this.#later(atMs, step);
     this.#later(forMs, () => {
       const folder = cast.find(({ id }) => id === node.id)?.folder;
       if (folder === undefined || !this.#isPlain(node) || !cluster.canLoseDisks([node.id])) return;
       this.#install(node, folder, 'forked', copiedAt);
       node.start();
+      for (const other of keepsPace ? originals.filter((each) => each !== node) : []) {
+        other.crash();
+        this.#later(newDisks.includes(other) ? 0 : NOTICE_MS, () => other.start());
+      }
     });
   }
 
-  /** Whether a node has an outdated folder that the cluster should replace by itself, since all other nodes know better. */
+  /** Whether a member has an outdated folder that the cluster should replace by itself, since all other members know better. */
   get expectsRefill(): boolean {
-    const { folders, nodes } = this.#cluster;
-    const all = [...nodes.values()];
-    const canJudge = (peer: SimNode, node: SimNode): boolean => folders.isWitness(peer, node) && !haveOtherLives(peer, node);
+    const { committedMembers, folders, nodes } = this.#cluster;
+    const all = committedMembers.flatMap((id) => nodes.get(id) ?? []);
+    const canJudge = (peer: SimNode, node: SimNode): boolean =>
+      peer.folder.kind === 'own' && !folders.isMisled(peer) && folders.isWitness(peer, node) && !haveOtherLives(peer, node);
     return all.some((node) => node.folder.kind === 'outdated' && all.every((peer) => peer === node || canJudge(peer, node)));
   }
 
@@ -177,11 +237,12 @@ export class FolderOperator {
     return wrong;
   }
 
-  /** Runs `trust` on the intact nodes that a wrong folder has halted. */
-  trustIntactNodes(): void {
-    for (const node of this.#cluster.nodes.values())
-      if (node.folder.kind === 'own' && node.replica?.halted?.cause === 'older-disk')
-        node.enter(node.life, () => void node.parts?.trustDisk());
+  /** Runs `trust` on the intact nodes that a rehearsal's folder has halted. It looks again later, since some may still be starting. */
+  trustMisledNodes(forMs = NOTICE_MS): void {
+    const { folders, nodes, queue } = this.#cluster;
+    for (const node of nodes.values())
+      if (folders.isMisled(node)) node.enter(node.life, () => void node.parts?.trustDisk().catch((error) => queue.fail(error)));
+    if (forMs > 0) queue.after(POLL_MS, () => this.trustMisledNodes(forMs - POLL_MS));
   }
 
   /** Gives each of these nodes its volume if that is still current, and otherwise an empty disk. */
@@ -200,6 +261,33 @@ export class FolderOperator {
       this.#changeLeader(nodes);
       this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections - 1, gapMs));
     } else for (const [place, node] of nodes.entries()) this.#later(place * gapMs, () => this.#mountVolumes([node]));
+  }
+
+  #when(isReady: () => boolean, run: () => void): void {
+    if (isReady()) run();
+    else this.#later(POLL_MS, () => this.#when(isReady, run));
+  }
+
+  #rehearseWrites(cast: readonly SimNode[], count: number): void {
+    const leader = cast.find(({ parts }) => parts?.replica.isLeader);
+    const put = (value: string): string => encodeKvCommand({ type: 'put', key: 'rehearsed', value, request: null });
+    for (let left = count; left > 0; left -= 1)
+      leader?.parts?.replica.propose(
+        put(`${this.#cluster.queue.now} ${left}`),
+        simDeadlineFromNow(leader.clock, NOTICE_MS),
+        (outcome) => {
+          if (outcome.ok) for (const { folder } of cast) folder.forkedAt = Math.min(folder.forkedAt, outcome.at.index);
+        },
+      );
+  }
+
+  /** Returns false if the cluster cannot spare the disk yet. */
+  #replaceDisk(node: SimNode): boolean {
+    const cluster = this.#cluster;
+    if (!this.#isPlain(node) || !cluster.isFilled() || !cluster.canLoseDisks([node.id])) return false;
+    cluster.replaceDisk(node);
+    node.start();
+    return true;
   }
 
   #changeLeader(nodes: readonly SimNode[]): void {

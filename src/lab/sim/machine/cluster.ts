@@ -391,7 +391,9 @@ export class SimCluster {
       latencyMs,
       distances,
       isFirewalled: (from, to) => cutsAreFirewalls && this.#links.length > 0 && this.#areNodes(from, to) && this.isCut(from, to),
-      onMessage: ({ from, to }, message) => {
+      onMessage: (link, message) => {
+        const { from, to } = link;
+        this.folders.delivered(link, message);
         note(to, message);
         if (this.#isInHistory(from) && this.#isInHistory(to)) this.referee.features.delivered(message);
       },
@@ -454,7 +456,9 @@ export class SimCluster {
     };
   }
 
-  #onRecovered({ id, folder }: SimNode, recovered: RecoveredNodeState): void {
+  #onRecovered(node: SimNode, recovered: RecoveredNodeState): void {
+    const { id, folder } = node;
+    this.folders.restarted(node);
     // A process may start its node again by itself.
     this.referee.ended(id);
     if (folder.isStranger) return;
@@ -490,6 +494,7 @@ export class SimCluster {
   #onTurn(node: SimNode): void {
     const status = node.replica?.coreStatus();
     if (status === undefined) return;
+    this.folders.checkVerdict(node, status);
     this.referee.observe(node, status);
     this.folders.afterTurn(node, status);
     this.#options.onTurn?.(node, status);

@@ -27,6 +27,8 @@ export class SimFolder {
   durability: DurabilityChecker;
   /** Whether a node was started on it with --new-cluster. */
   isOfFirstStart = false;
+  /** The index of the first write that only a rehearsal has. */
+  forkedAt = Number.POSITIVE_INFINITY;
   /** The number of flipped bits that no start has met yet. */
   flips = 0;
   /** Set from the moment at which the node begins to move the data aside, until it starts empty. */

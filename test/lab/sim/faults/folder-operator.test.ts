@@ -52,11 +52,7 @@ describe('a simulated cluster keeps its invariants, and notices it', () => {
       'n3 down: does not start: foreign',
     ],
     ['a folder disappears under its node', [{ kind: 'unmount-in-use', node, atMs: 1_500 }], 'was removed while it ran'],
-    [
-      'a folder comes from a rehearsal',
-      [{ kind: 'rehearsal-folder', node, forMs: 1_500, atMs: 1_500 }],
-      'n3 logs: n3 does not serve',
-    ],
+    ['a folder comes from a rehearsal', [{ kind: 'rehearsal-folder', node, forMs: 1_500, atMs: 1_500 }], 'holds another history'],
     [
       'all machines boot without their volumes',
       [{ kind: 'unmount-all', elections: 3, gapMs: 500, atMs: 1_500 }],
@@ -72,4 +68,18 @@ describe('a simulated cluster keeps its invariants, and notices it', () => {
     expect(failure).toBeNull();
     expect(lines.filter((line) => line.includes(expected))).not.toEqual([]);
   });
+});
+
+it.each([
+  ['is excused if no witness has reached it', 2_990, 'n2 could not know that the folder of n3 is wrong'],
+  ['does not happen if the witness stops after its verdict', 3_400, undefined],
+])('a loss through an old disk %s', async (_, atMs, excuse) => {
+  const schedule: readonly ScheduledSimFault[] = [
+    { kind: 'crash', node: asNodeId('n2'), downMs: 2_200, atMs: 1_300 },
+    COPY,
+    { kind: 'restore-folder', node, age: 0, keepsFlag: false, downMs: 50, atMs: 3_000 },
+    { kind: 'crash', node: asNodeId('n1'), downMs: 8_000, atMs },
+  ];
+  const { failure, figures } = await simulateCluster({ options: { ...OPTIONS, seconds: 12 }, schedule });
+  expect([failure, figures.excuse]).toEqual([null, excuse]);
 });

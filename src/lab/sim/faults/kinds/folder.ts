@@ -13,6 +13,19 @@ export const SIM_FOLDER_FAULTS = {
     inject: (node, { age, downMs, keepsFlag }, { folders }) => folders.restore(node, age, downMs, keepsFlag),
   }),
 
+  'roll-back-folders': defineSimFault<{
+    readonly nodes: readonly NodeId[];
+    readonly absent: readonly NodeId[];
+    readonly silence: 'hang' | 'reboot';
+  }>({
+    inject: ({ nodes, absent, silence }, { find, folders }) =>
+      folders.rollBack(
+        nodes.flatMap((id) => find(id) ?? []),
+        absent.flatMap((id) => find(id) ?? []),
+        silence,
+      ),
+  }),
+
   'clone-folder': defineSimNodeFault<OnNode & { readonly age: number; readonly hasOwnAddress: boolean; readonly forMs: number }>({
     inject: (node, { age, hasOwnAddress, forMs }, { folders }) => folders.clone(node, age, hasOwnAddress, forMs),
   }),
@@ -34,7 +47,12 @@ export const SIM_FOLDER_FAULTS = {
     inject: ({ elections, gapMs }, { folders }) => folders.unmountAll(elections, gapMs),
   }),
 
-  'rehearsal-folder': defineSimNodeFault<OnNode & { readonly forMs: number }>({
-    inject: (node, { forMs }, { folders }) => folders.rehearse(node, forMs),
+  'rehearsal-folder': defineSimNodeFault<OnNode & { readonly forMs: number; readonly newDisks?: readonly NodeId[] }>({
+    inject: (node, { forMs, newDisks = [] }, { find, folders }) =>
+      folders.rehearse(
+        node,
+        forMs,
+        newDisks.flatMap((id) => find(id) ?? []),
+      ),
   }),
 };
