@@ -114,7 +114,7 @@ function entryLabels({ logs, isFolded, lesson }: LogScene, index: number, { stat
   const row =
     findLoadedEntry(logs, { index, term }) ?? lesson?.entries.find((each) => each.index === index && each.term === term);
   if (row === undefined) return [`T${term}`, String(term)];
-  const label = labelEntry(lesson === undefined ? row : { ...row, text: row.text.replace(LESSON_KEY_PREFIX, '') });
+  const label = labelEntry(row, lesson === undefined ? '' : LESSON_KEY_PREFIX);
   const continuesTerm =
     isFolded && index > (lesson?.first ?? 1) && logs.status.nodes.every((node) => cellAt(node, index - 1, logs).term === term);
   return [continuesTerm ? label : `T${term} ${label}`, `T${term}`, String(term)];

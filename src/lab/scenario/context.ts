@@ -5,7 +5,7 @@ import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../bas
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { parseNodeSet, parseSingleNodeId } from '../../ops/commands/node-set.ts';
-import { parseLoggedCommand } from '../../ops/explain/node-texts.ts';
+import { listLoggedCommands } from '../../ops/explain/node-texts.ts';
 import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 import type { ScenarioNames } from './names.ts';
@@ -79,7 +79,7 @@ export class ScenarioContext {
     } catch {
       return null;
     }
-    const shown = rows.filter(({ kind, text }) => kind !== 'command' || parseLoggedCommand(text).type !== 'open-session');
+    const shown = rows.filter((row) => listLoggedCommands(row).listed[0].type !== 'open-session');
     return this.env.virtual === undefined ? withoutBriefLeaders(shown, this.#ledTerms) : shown;
   }
 
@@ -105,10 +105,12 @@ export function withoutBriefLeaders(rows: readonly LogRow[], ledTerms: ReadonlyS
 }
 
 /** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
-export function describeEntry({ kind, text }: LogRow): string {
-  if (kind === 'noop') return '-';
-  const command = parseLoggedCommand(text);
-  if (command.type === 'put') return `${command.key}=${command.value}`;
-  if (command.type === 'delete') return `${command.key}=(nil)`;
-  return command.type === 'cas' ? `${command.key}:${command.from ?? '(nil)'}->${command.value}` : text;
+export function describeEntry(row: LogRow): string {
+  if (row.kind === 'noop') return '-';
+  const { count, listed } = listLoggedCommands(row);
+  const { type, key = '', value, expect = '(nil)', hasLease, isCut } = listed[0];
+  if (count > 1 || hasLease || isCut || /\s/.test(key)) return row.text;
+  if (type === 'delete') return `${key}=(nil)`;
+  if (value === undefined || value.includes('\n')) return row.text;
+  return type === 'cas' ? `${key}:${expect}->${value}` : `${key}=${value}`;
 }

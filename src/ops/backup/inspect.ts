@@ -88,6 +88,6 @@ function toJson(data: DataDirectoryInspection, newest: readonly LogEntry[]): obj
     members: data.configuration,
     tornBytes: data.tornBytes,
     damage: data.damage,
-    entries: newest.map(formatRaftLogRow),
+    entries: newest.map(formatRaftLogRow).map(({ commands: _, ...row }) => row),
   };
 }

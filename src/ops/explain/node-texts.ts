@@ -4,7 +4,7 @@
  */
 
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import type { LoggedCommand, LogRow, MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 
 /** Whether a peer rejected the handshake. */
@@ -44,40 +44,43 @@ export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port
   return /\bEADDRINUSE\b/.test(exitReason) ? 'port-in-use' : null;
 }
 
-/** A command in the log. `from` is null if the key must be absent. */
-export type LoggedCommand =
-  | { readonly type: 'open-session' | 'other' }
-  | { readonly type: 'put'; readonly key: string; readonly value: string }
-  | { readonly type: 'delete'; readonly key: string }
-  | { readonly type: 'cas'; readonly key: string; readonly from: string | null; readonly value: string };
-
-/** Parses the text of `describeKvCommand`. A text that was cut is `other`. */
-export function parseLoggedCommand(text: string): LoggedCommand {
-  if (text === 'open session') return { type: 'open-session' };
-  const [, put, value = ''] = /^put (\S+) "(.*)"$/.exec(text) ?? [];
-  if (put !== undefined) return { type: 'put', key: put, value };
-  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
-  if (deleted !== undefined) return { type: 'delete', key: deleted };
-  const [, key, from = null, to = ''] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
-  return key === undefined ? { type: 'other' } : { type: 'cas', key, from, value: to };
-}
-
-interface LoggedWrite {
-  readonly text: string;
-  /** The value is as it was logged: in quotes, and perhaps cut. */
-  readonly put: { readonly key: string; readonly value: string } | null;
-}
-
-/** Splits the text of `describeBatch`, which may list only the first of its `count` writes. Any other command is one write. */
-export function listLoggedWrites(text: string): {
+export interface LoggedCommands {
+  /** The number of commands in the entry. `listed` may have only the first of a batch. */
   readonly count: number;
-  readonly writes: readonly [LoggedWrite, ...LoggedWrite[]];
-} {
+  readonly listed: readonly [LoggedCommand, ...LoggedCommand[]];
+}
+
+export function listLoggedCommands({
+  commands = [],
+  sequences,
+  text,
+}: Pick<LogRow, 'commands' | 'sequences' | 'text'>): LoggedCommands {
+  const [first, ...others] = commands;
+  return first === undefined ? parseOlderRow(text) : { count: sequences?.length ?? 1, listed: [first, ...others] };
+}
+
+/** Nodes up to release 0.5.0 send only the text of a row. */
+function parseOlderRow(text: string): LoggedCommands {
   const [, count = 1, list] = /^(\d+) writes: (.*)$/s.exec(text) ?? [];
   const [first = text, ...others] = list?.split(/, (?=(?:put|delete|cas|if) )/) ?? [];
-  const parse = (write: string): LoggedWrite => {
-    const [, key, value = ''] = /^put (\S+) (["(].*?)(?: with lease \d+)?$/s.exec(write) ?? [];
-    return { text: write, put: key === undefined ? null : { key, value } };
-  };
-  return { count: Number(count), writes: [parse(first), ...others.map(parse)] };
+  return { count: Number(count), listed: [parseOlderCommand(first), ...others.map(parseOlderCommand)] };
+}
+
+function parseOlderCommand(text: string): LoggedCommand {
+  if (text === 'open session') return { type: 'open-session', text };
+  const [, key, value, bytes, lease] = /^put (\S+) (?:"(.*)"|\((\d+) bytes\))( with lease \d+)?$/s.exec(text) ?? [];
+  if (key !== undefined)
+    return {
+      type: 'put',
+      text,
+      key,
+      ...(bytes === undefined ? { value } : { valueBytes: Number(bytes) }),
+      ...(lease !== undefined && { hasLease: true }),
+    };
+  const [, cutKey, start] = /^put (\S+) "(.*…)$/s.exec(text) ?? [];
+  if (cutKey !== undefined) return { type: 'put', text, key: cutKey, value: start, isCut: true };
+  const [, deleted] = /^delete (\S+)$/.exec(text) ?? [];
+  if (deleted !== undefined) return { type: 'delete', text, key: deleted };
+  const [, swapped, expect, to] = /^cas (\S+) (?:absent|"(.*)") -> "(.*)"$/.exec(text) ?? [];
+  return swapped === undefined ? { type: 'other', text } : { type: 'cas', text, key: swapped, expect, value: to };
 }

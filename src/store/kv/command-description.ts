@@ -88,7 +88,7 @@ function quoted(value: StoredValue, max: number): string {
 }
 
 /** Truncates text to `max` UTF-16 units, including the ellipsis, without splitting a character. */
-function cut(text: string, max: number): string {
+export function cut(text: string, max: number): string {
   if (text.length <= max) return text;
   const head = text.slice(0, Math.max(0, max - 1));
   return `${head.isWellFormed() ? head : head.slice(0, -1)}…`;

@@ -1,10 +1,12 @@
 import { splitBatch } from '../kv/batch-text.ts';
-import { describeBatch, describeKvCommand } from '../kv/command-description.ts';
+import { cut, describeBatch, describeKvCommand } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
-import type { KvCommand } from '../kv/commands.ts';
+import type { EtcdTransaction, KvCommand } from '../kv/commands.ts';
+import { smallestKeyAfter } from '../kv/key-order.ts';
+import { bytesOf, isBinary, type StoredValue } from '../kv/memory/value-bytes.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
 import type { LogEntry } from '../raft/stored-state.ts';
-import type { LogRow } from './status.ts';
+import type { LoggedCommand, LogRow } from './status.ts';
 
 const ROW_TEXT = 120;
 
@@ -20,9 +22,57 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
   const commands = splitBatch(data).map(decodeKvCommand);
   const [first = null] = commands;
   const row = { index, term, kind, time, request: requestOf(first) };
-  if (commands.length === 1) return { ...row, text: describeKvCommand(data, ROW_TEXT, first) };
+  if (commands.length === 1) {
+    const only = summarize(first, ROW_TEXT, data);
+    return { ...row, text: only.text, commands: [only] };
+  }
   const sequences = commands.map((command) => requestOf(command)?.sequence ?? 0);
-  return { ...row, text: describeBatch(commands, ROW_TEXT), sequences };
+  return { ...row, text: describeBatch(commands, ROW_TEXT), sequences, commands: summarizeBatch(commands) };
+}
+
+function summarizeBatch(commands: readonly (KvCommand | null)[]): LoggedCommand[] {
+  const listed: LoggedCommand[] = [];
+  let units = 0;
+  for (const command of commands) {
+    const summary = summarize(command, ROW_TEXT / 2);
+    listed.push(summary);
+    units += summary.text.length;
+    if (units >= ROW_TEXT) break;
+  }
+  return listed;
+}
+
+function summarize(command: KvCommand | null, max: number, data = ''): LoggedCommand {
+  const text = describeKvCommand(data, max, command);
+  // A cut that would split a character leaves one unit less.
+  const isCut = text.length >= max - 1 && text.endsWith('…');
+  return { type: command?.type ?? 'unreadable', text, ...(command && fieldsOf(command, max)), ...(isCut && { isCut }) };
+}
+
+type Fields = Partial<LoggedCommand>;
+
+function fieldsOf(command: KvCommand, max: number): Fields {
+  if ('compares' in command) return fieldsOfOnlyWrite(command, max);
+  if (command.type === 'delete') return { key: cut(command.key, max) };
+  if (command.type === 'put') return keyAndValue(command, max);
+  if (command.type !== 'cas') return {};
+  return { ...keyAndValue(command, max), ...(command.expect !== null && { expect: cut(command.expect, max / 4) }) };
+}
+
+/** A put with a lease or with bytes is logged as a transaction, and so is each write through etcd's API. */
+function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number): Fields {
+  const step = compares.length === 0 && success.length === 1 ? success[0] : undefined;
+  if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start)) return { type: 'delete', key: cut(step.start, max) };
+  if (step?.type !== 'put' || step.keepsValue === true) return {};
+  const hasLease = step.keepsLease === true || (step.publicLease ?? step.lease) !== null;
+  return { type: 'put', ...keyAndValue(step, max), ...(hasLease && { hasLease }) };
+}
+
+function keyAndValue({ key, value }: { readonly key: string; readonly value: StoredValue }, max: number): Fields {
+  return {
+    key: cut(key, max),
+    ...(isBinary(value) ? { valueBytes: bytesOf(value).length } : { value: cut(value.toString(), max) }),
+  };
 }
 
 function requestOf(command: KvCommand | null): LogRow['request'] {

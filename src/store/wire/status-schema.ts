@@ -362,6 +362,21 @@ export const memberStatusSchema = lazyValue(() =>
     ),
 );
 
+const loggedCommand = lazyValue(() =>
+  z.object({
+    type: shortTextSchema.describe(
+      'Such as `put`, `delete`, `cas` or `open-session`. A transaction that only writes one key counts as that write.',
+    ),
+    text: shortTextSchema,
+    key: shortTextSchema.optional(),
+    value: shortTextSchema.optional(),
+    valueBytes: nonNegativeIntSchema.optional().describe('Replaces `value` if that is not text.'),
+    expect: shortTextSchema.optional().describe('The start of the value that a `cas` expects. Absent if it expects no key.'),
+    hasLease: z.boolean().optional(),
+    isCut: z.boolean().optional().describe('Only if `text` is incomplete. The key and the value may then be too.'),
+  }),
+);
+
 /** Schema of one entry of a node's Raft log, for display to people. */
 export const raftLogRowSchema = lazyValue(() =>
   z.object({
@@ -374,6 +389,10 @@ export const raftLogRowSchema = lazyValue(() =>
       .object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds })
       .optional()
       .describe('The members that an entry of kind config defines; outgoing: the old voters of a joint configuration.'),
+    commands: z
+      .array(loggedCommand())
+      .optional()
+      .describe('The commands that `text` names, as fields. Of a large batch, these are only the first.'),
     sequences: z
       .array(nonNegativeIntSchema)
       .optional()
@@ -432,6 +451,7 @@ export const STATUS_TYPES = {
   MemberStatus: memberStatusSchema,
   NodeEvent: nodeEventSchema,
   LogRow: raftLogRowSchema,
+  LoggedCommand: loggedCommand,
   PeerConnectionStatus: linkStatus,
   RefusedCopy: refusedCopy,
   ProcessAddress: processAddress,

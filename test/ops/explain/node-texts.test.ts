@@ -1,17 +1,27 @@
 import { expect, it } from 'vitest';
+import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { toPublishedEvent } from '../../../src/ops/cluster/driver.ts';
 import {
   actionTypeOf,
   listAwaited,
-  parseLoggedCommand,
+  listLoggedCommands,
   shortageKind,
   withoutTlsHint,
 } from '../../../src/ops/explain/node-texts.ts';
-import { describeKvCommand } from '../../../src/store/kv/command-description.ts';
+import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { describeConnectError } from '../../../src/store/net/connect-problem.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
+import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
+import type { LogRow } from '../../../src/store/replica/status.ts';
+import { raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
 import { fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
+
+const rowOf = (data: string): LogRow =>
+  formatRaftLogRow({ index: asLogIndex(1), term: asTerm(1), time: asWallClockTime(0), kind: 'command', data });
+const encode = (command: object): string => encodeKvCommand({ ...command, request: null } as KvCommand);
+const only = (step: object): object => ({ type: 'transaction', compares: [], success: [step], failure: [] });
 
 it.each([
   [{ type: 'open-session' }, { type: 'open-session' }],
@@ -20,19 +30,36 @@ it.each([
     { type: 'put', key: 'x', value: 'a b' },
   ],
   [
+    { type: 'put', key: 'x', value: 'v'.repeat(500) },
+    { type: 'put', key: 'x', value: expect.stringMatching(/^v{100,119}…$/), isCut: true },
+  ],
+  [
     { type: 'delete', key: 'x' },
     { type: 'delete', key: 'x' },
   ],
   [
     { type: 'cas', key: 'x', expect: null, value: '1' },
-    { type: 'cas', key: 'x', from: null, value: '1' },
+    { type: 'cas', key: 'x', value: '1' },
   ],
   [
     { type: 'cas', key: 'x', expect: '', value: '1' },
-    { type: 'cas', key: 'x', from: '', value: '1' },
+    { type: 'cas', key: 'x', expect: '', value: '1' },
   ],
-])('parses the description of %j', (command, parsed) => {
-  expect(parseLoggedCommand(describeKvCommand('', 100, command as KvCommand))).toEqual(parsed);
+  [only({ type: 'put', key: 'x', value: '1', lease: 7 }), { type: 'put', key: 'x', value: '1', hasLease: true }],
+  [only({ type: 'put', key: 'x', value: '\udcff', lease: null }), { type: 'put', key: 'x', valueBytes: 1 }],
+  [only({ type: 'delete', start: 'x', end: 'x\0' }), { type: 'delete', key: 'x' }],
+])('finds the same command in the fields of a row and in the text of an older node (%#)', (command, fields) => {
+  const row = raftLogRowSchema().parse(rowOf(encode(command)));
+  const expected = { count: 1, listed: [{ ...fields, text: row.text }] };
+  expect(listLoggedCommands({ ...row, text: 'reworded' })).toEqual(expected);
+  expect(listLoggedCommands({ text: row.text })).toEqual(expected);
+});
+
+it('lists the first writes of a batch, whatever their values look like', () => {
+  const value = '1", put b "2';
+  const { count, listed } = listLoggedCommands(rowOf(encodeBatch(Array(50).fill(encode({ type: 'put', key: 'a', value })))));
+  expect(count).toBe(50);
+  expect(listed).toMatchObject(Array(6).fill({ key: 'a', value }));
 });
 
 it.each(['ws://a:1', 'wss://a:1'])('drops the hint about TLS from a failed connection to %s', (url) => {

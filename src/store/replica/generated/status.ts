@@ -195,6 +195,8 @@ export interface LogRow {
     readonly outgoing: NodeId[];
     readonly learners: NodeId[];
   } | undefined;
+  /** The commands that `text` names, as fields. Of a large batch, these are only the first. */
+  readonly commands?: LoggedCommand[] | undefined;
   /** For a batch, those of all its writes; `request` names the first. */
   readonly sequences?: number[] | undefined;
   /** Identifies a write within its session; a retry has the same value. Null without a session. */
@@ -202,6 +204,21 @@ export interface LogRow {
     readonly session: number;
     readonly sequence: number;
   } | null;
+}
+
+export interface LoggedCommand {
+  /** Such as `put`, `delete`, `cas` or `open-session`. A transaction that only writes one key counts as that write. */
+  readonly type: string;
+  readonly text: string;
+  readonly key?: string | undefined;
+  readonly value?: string | undefined;
+  /** Replaces `value` if that is not text. */
+  readonly valueBytes?: number | undefined;
+  /** The start of the value that a `cas` expects. Absent if it expects no key. */
+  readonly expect?: string | undefined;
+  readonly hasLease?: boolean | undefined;
+  /** Only if `text` is incomplete. The key and the value may then be too. */
+  readonly isCut?: boolean | undefined;
 }
 
 export interface PeerConnectionStatus {
