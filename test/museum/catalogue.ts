@@ -1,4 +1,5 @@
 import type { Bug } from './bug.ts';
+import { ANY_KEYS_BUGS } from './bugs/any-keys.ts';
 import { BATCH_BUGS } from './bugs/batches.ts';
 import { CLIENT_BUGS } from './bugs/client.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
@@ -36,5 +37,6 @@ export const BUGS: readonly Bug[] = [
   ...PRESSURE_BUGS,
   ...CLIENT_BUGS,
   ...BATCH_BUGS,
+  ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,
 ];

@@ -2,17 +2,14 @@
 import { LIMITS } from '../../base/limits.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
-import { smallestKeyAfter } from './key-order.ts';
-import { readRangeAtRevision } from './past-range.ts';
-import { type KeyRangeBounds, rangeQueryOf } from './range.ts';
+import { rankIn, smallestKeyAfter } from './key-order.ts';
+import { type KeyRangeBounds, ranksOf } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
-/** The keys are read in one turn, so a larger range counts as changed. */
-const READ_LIMITS = { rows: LIMITS.quietRangeKeys, bytes: Number.POSITIVE_INFINITY };
-
 /**
- * Returns the keys of the range that were written in the revisions from `from` to `history.compactedBelow`, as they were at the end
- * of them and without their values. Returns null if a key may also have been deleted, or if a user has compacted `from`.
+ * Returns up to two keys of the range that were written in the revisions from `from` to `history.compactedBelow`, as they were at
+ * the end of them and without their values. Returns null if a key may also have been deleted, if a user has compacted `from`, or if
+ * the range is too large to examine in one turn.
  */
 export function findDroppedPuts(
   versions: VersionedKeyStore,
@@ -27,7 +24,15 @@ export function findDroppedPuts(
   // A key that has existed throughout was not deleted, whatever has happened to its neighbours.
   if (only !== null && only.createRevision <= from) return only.modRevision < from ? [] : [only];
   if (deletedRanges.mayHaveDeletion(range, from)) return null;
-  const read = (countOnly: boolean) =>
-    readRangeAtRevision(versions, history, rangeQueryOf({ start, end, keysOnly: true, countOnly }), READ_LIMITS, at);
-  return read(true).count > READ_LIMITS.rows ? null : read(false).kvs.filter(({ modRevision }) => modRevision >= from);
+  const [first, last] = ranksOf(versions.newest, range);
+  const deletedLater = history.deletedSince(at).flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
+  if (last - first + deletedLater.length > LIMITS.quietRangeKeys) return null;
+  const readPast = history.readerAt(at, true);
+  const puts: StoredKeyValue[] = [];
+  for (const key of versions.writtenSince(from, first, last).concat(deletedLater)) {
+    const kv = readPast(key, versions.get(key, true));
+    if (kv !== null && kv.modRevision >= from && key !== puts[0]?.key) puts.push(kv);
+    if (puts.length > 1) break;
+  }
+  return puts;
 }

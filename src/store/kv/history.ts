@@ -113,6 +113,8 @@ export class KvHistory {
   /** `#created` lacks the keys up to this revision. Restored ones are listed when a read needs them, which shortens a start. */
   #unlistedTo = 0;
   readonly #deleted = new KeyLog();
+  /** The ranges of each unbounded delete, by revision. Noting its keys one by one would take too long for one turn. */
+  readonly #largeDeletes = new Map<number, readonly KeyRangeBounds[]>();
   readonly #indexes = new Map<number, RevisionKeys>();
   /** Keys whose newest change is a deletion that is still in the history, with the revision of the deletion. */
   readonly #deletions = new Map<string, Revision>();
@@ -212,7 +214,11 @@ export class KvHistory {
   /** The keys that were created and deleted after revision `at`, as sorted runs. */
   keysSince(at: Revision): Record<'created' | 'deleted', readonly (readonly string[])[]> {
     if (at < this.#unlistedTo) this.#listCreated(at);
-    return { created: this.#created.since(at), deleted: this.#deleted.since(at) };
+    return { created: this.#created.since(at), deleted: this.deletedSince(at) };
+  }
+
+  deletedSince(at: Revision): readonly (readonly string[])[] {
+    return this.#deleted.since(at);
   }
 
   /** The object that a recent change already has for this version, or else `kv`, to avoid a second copy. */
@@ -228,7 +234,7 @@ export class KvHistory {
   }
 
   /** Adds the next revision. Drops the oldest ones as the limits require, even the new one if it alone is too large. */
-  add(changes: readonly KeyChange[]): void {
+  add(changes: readonly KeyChange[], deleted?: readonly KeyRangeBounds[]): void {
     const [first] = changes;
     assert(first?.revision === this.#newest + 1, 'every revision has changes', () => [this.#newest, first?.revision]);
     const most = Math.max(1, this.#limits.changes);
@@ -237,6 +243,7 @@ export class KvHistory {
     this.#loose.push(changes.length === 1 ? first : changes);
     this.#looseChanges += changes.length;
     this.#newest = first.revision;
+    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) this.#largeDeletes.set(first.revision, deleted);
     for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units) this.#raiseFloor();
     if (this.#floor < this.#newest) for (const change of changes) this.#note(change);
@@ -490,14 +497,25 @@ export class KvHistory {
       this.#units -=
         position === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(position + which);
     }
-    for (let which = 0; which < count; which += 1) {
-      const isDelete = position === null ? this.changeOf(at, which).type === 'delete' : this.#packed.isDelete(position + which);
-      if (isDelete) this.deletedRanges.add(singleKeyRange(this.#keyOf(at, which)), at);
-    }
+    this.#noteDropped(at, count, position);
     this.#changes -= count;
     this.#floor = at;
     this.#created.compact(at);
     this.#deleted.compact(at);
+  }
+
+  /** `position` is that of the revision's first change among the packed ones; null if it is not packed. */
+  #noteDropped(at: Revision, count: number, position: number | null): void {
+    const ranges = count > LIMITS.changesPerRevision ? this.#largeDeletes.get(at) : undefined;
+    if (ranges !== undefined) {
+      this.#largeDeletes.delete(at);
+      for (const range of ranges) this.deletedRanges.add(range, at);
+      return;
+    }
+    for (let which = 0; which < count; which += 1) {
+      const isDelete = position === null ? this.changeOf(at, which).type === 'delete' : this.#packed.isDelete(position + which);
+      if (isDelete) this.deletedRanges.add(singleKeyRange(this.#keyOf(at, which)), at);
+    }
   }
 
   #release(): void {

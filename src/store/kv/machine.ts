@@ -108,7 +108,7 @@ interface UnfinishedRevision {
   /** A key that has no write here is deleted. */
   readonly writes: ReadonlyMap<string, TransactionWrite>;
   readonly origin: KeyChangeOrigin;
-  /** The ranges that a transaction deletes. */
+  /** Ranges that contain all deleted keys. */
   readonly deletes: readonly KeyRangeBounds[];
   /** The changes so far. It is emptied if the history has no room for them, so that the deleted values do not fill the heap. */
   readonly changes: KeyChange[];
@@ -117,6 +117,7 @@ interface UnfinishedRevision {
 }
 
 const NO_WRITES: UnfinishedRevision['writes'] = new Map();
+const EVERY_KEY: UnfinishedRevision['deletes'] = [{ start: '', end: null }];
 const NO_CHANGES: readonly KeyChange[] = [];
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
@@ -248,7 +249,7 @@ export class KvMachine {
     if (unfinished.doneKeys < keys.length) return;
     this.#unfinished = null;
     this.#revision = this.#nextRevision;
-    if (changes.length === keys.length) this.#history.add(changes);
+    if (changes.length === keys.length) this.#history.add(changes, deletes);
     else this.#history.skip(deletes);
   }
 
@@ -512,7 +513,7 @@ export class KvMachine {
     keys: readonly string[],
     writes: UnfinishedRevision['writes'],
     origin: KeyChangeOrigin,
-    deletes: UnfinishedRevision['deletes'] = [],
+    deletes: UnfinishedRevision['deletes'] = EVERY_KEY,
   ): { readonly revision: Revision; readonly changes: readonly KeyChange[] } {
     if (keys.length === 0) return { revision: this.#revision, changes: NO_CHANGES };
     this.#unfinished = { keys, writes, origin, deletes, changes: [], doneKeys: 0, doneUnits: 0 };

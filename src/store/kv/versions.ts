@@ -189,6 +189,16 @@ export class VersionedKeyStore {
     return count;
   }
 
+  /** Those keys with the ranks [from, to) that were last written at `revision` or later. */
+  writtenSince(revision: number, from: number, to: number): string[] {
+    const list = this.#newest;
+    const keys: string[] = [];
+    for (let rank = from, place = list.placeOf(from); rank < to; rank += 1, place = list.next(place)) {
+      if (this.#values.modRevision(list.slotAt(place)) >= revision) keys.push(list.keyAt(place));
+    }
+    return keys;
+  }
+
   /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 means none. */
   put(
     key: string,

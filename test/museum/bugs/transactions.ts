@@ -43,7 +43,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/kv/machine.ts',
-        find: 'this.#revision = this.#nextRevision;\n    if (changes.length === keys.length) this.#history.add(changes);\n    else this.#history.skip(deletes);',
+        find: 'this.#revision = this.#nextRevision;\n    if (changes.length === keys.length) this.#history.add(changes, deletes);\n    else this.#history.skip(deletes);',
         replace: '',
       },
     ],

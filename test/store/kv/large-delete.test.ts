@@ -54,13 +54,16 @@ describe.each([
   });
 });
 
-it('does not collect the changes of an unbounded delete that the history has no room for', () => {
+it.each([
+  [1, 12_000],
+  [1_500, 0],
+])('an unbounded delete of values of %i bytes leaves %i changes in the history', (bytes, changes) => {
   const store = new AppliedStore();
   store.put(['quiet'], '');
   for (const group of 'ab')
     store.put(
       Array.from({ length: 6_000 }, (_, at) => `${group}${at}`),
-      'v'.repeat(1_500),
+      'v'.repeat(bytes),
     );
   const range = { start: 'a', end: 'c' };
   const success = [{ type: 'delete', ...range }] as const;
@@ -81,7 +84,8 @@ it('does not collect the changes of an unbounded delete that the history has no 
   machine.continueRevision(2_000);
   expect(machine.isBusy).toBe(false);
   for (let at = 0; at < 300; at += 1) store.put([`x${at}`, 'y'], '');
-  expect([machine.history.heldAfter, machine.history.keysOf(5), machine.size]).toEqual([4, ['x0', 'y'], 302]);
+  expect([machine.history.countOf(4), machine.history.keysOf(5), machine.size]).toEqual([changes, ['x0', 'y'], 302]);
+  machine.limitHistory({ changes: 10, units: 1e9 });
   store.restart();
   expect([range, { start: 'q', end: 'r' }].map((it) => store.machine.droppedPuts(it, 4))).toEqual([null, []]);
 });
