@@ -65,7 +65,7 @@ async function search(keys: number): Promise<Trial> {
   const shows = (wanted: string): Promise<string> => screen.until((text) => text.includes(wanted), TIMEOUT_MS);
   try {
     await shows('leads');
-    await screen.press('4', (text) => text.includes('KEYS 1 of'));
+    await screen.press('4', (text) => text.includes('order by size'));
     await screen.press('/', (text) => text.includes('Esc cancel'));
     const [startedAt, ranBeforeMs] = [performance.now(), processorMs(screen.pid)];
     screen.keys(`${WANTED}\r`);

@@ -223,8 +223,12 @@ export class ClusterClient extends KvClient {
   }
 
   /** Storage and write usage of the key prefixes below `prefix`, as counted by one node. */
-  usage(node: NodeId, prefix: string, options: NodeCallOptions = {}): Promise<PrefixUsageAnswer> {
-    return this.#call('kv.usage', { prefix }, { ...options, node });
+  usage(
+    node: NodeId,
+    prefix: string,
+    { separators, ...options }: NodeCallOptions & { readonly separators?: string | undefined } = {},
+  ): Promise<PrefixUsageAnswer> {
+    return this.#call('kv.usage', { prefix, ...(separators !== undefined && { separators }) }, { ...options, node });
   }
 
   /**

@@ -81,8 +81,9 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     shows(await bench.type('hw', has(`why ${last - 1}`, 'does not have it')), 'why');
     await bench.type('\x1b', (text) => !text.includes('does not have it'));
     shows(await bench.type('3', has('FROM')), 'links');
-    await bench.type('4', has('KEYS 1 of 250'));
-    shows(await bench.type('jj', (text) => has('KEYS 3 of 250')(text) && !text.includes('loading')), 'keys');
+    await bench.type('4', has('+ user:'));
+    await bench.type('jl', has('plain value 0'));
+    shows(await bench.type('jj', (text) => has('VALUE JSON')(text) && !text.includes('loading')), 'keys');
     shows(await bench.type('5', has('EVENTS', 'following')), 'events');
     await bench.type('9', has('is not checked'));
     driver.setChecks(TROUBLE.checks);
@@ -126,10 +127,12 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
       expectScreen(bench.output.styled, `${look}/${name}-${columns}x${rows}`);
     };
     await bench.output.until(has('4/5 up'));
-    await bench.type('4', has('KEYS 1 of', 'city:ulm'));
+    await bench.type('4', has('+ city:'));
+    await bench.type('l', has('ulm'));
+    await bench.type('j', has('VALUE JSON'));
     shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
     shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
-    await bench.type('\x1b', has('KEYS 1 of'));
+    await bench.type('\x1b', has('KEYS 250'));
     await bench.type('d', () => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   }, 30_000);

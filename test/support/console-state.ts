@@ -30,7 +30,8 @@ export function consoleState(size: Size = { columns: 80, rows: 24 }, status: Clu
   });
 }
 
-const NAMES = /^(?:ctrl-.|alt-.|up|down|left|right|home|end|page-up|page-down|enter|escape|tab|shift-tab|backspace|delete)$/;
+const NAMES =
+  /^(?:ctrl-.|ctrl-end|alt-.|alt-left|up|down|left|right|home|end|page-up|page-down|enter|escape|tab|shift-tab|backspace|delete)$/;
 
 /** `j`, `enter`, `ctrl-c`; anything longer that is no key name is typed letter by letter. */
 export function keys(...names: readonly string[]): readonly LineEditorInputEvent[] {

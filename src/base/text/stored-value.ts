@@ -1,8 +1,10 @@
 /**
  * Formats stored values for display. A value that is not UTF-8 is described instead, because a terminal cannot show its bytes.
  */
+
 import { isNonUtf8ByteText, textToBytes } from '../byte-text.ts';
 import { formatByteSize } from './byte-size.ts';
+import { canIndentJson, indentJson } from './json-layout.ts';
 import { formatKubernetesObject, parseKubernetesObjectName } from './kubernetes-object.ts';
 import { quoteConsoleShellWord } from './quote.ts';
 
@@ -37,6 +39,13 @@ export function formatStoredValue(value: string): string {
   return isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null
     ? `(${describeStoredBinaryValue(value)})`
     : quoteConsoleShellWord(value);
+}
+
+/** For a person: JSON is indented, and a text whose quotes or line ends would be escaped is shown as it is. */
+export function formatReadableValue(value: string): readonly string[] {
+  const isText = !isNonUtf8ByteText(value) && parseKubernetesObjectName(value) === null;
+  if (isText && canIndentJson(value)) return indentJson(value);
+  return isText && /["\\]|\n./.test(value) ? value.replace(/\r?\n$/, '').split(/\r?\n/) : [formatStoredValue(value)];
 }
 
 /** Describes a stored binary value: `PNG image, 12 KiB`, `binary data, 1.2 KiB`, `binary data, 2 B: ff 00`. */

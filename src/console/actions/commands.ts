@@ -6,6 +6,7 @@ import { injectedFaultId } from '../../ops/commands/command.ts';
 import { toLastFailure } from '../../ops/commands/failure.ts';
 import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { keyFor } from '../input/keymap.ts';
+import { describeDrafts } from '../state/drafts.ts';
 import { addOwnEvent } from '../state/events.ts';
 import { emit, type Message, type Origin, type Question } from '../state/messages.ts';
 import { overlayOf, show, viewOf } from '../state/pane.ts';
@@ -140,12 +141,17 @@ export function recordChange(
   return state.debug === null ? addOwnEvent(state, { time, kind: 'command', severity, text, fault, action }) : state;
 }
 
-/** Asks first only if quitting would stop nodes or an unfinished torture run, or lose a run of the debugger. */
+/** Asks first only if quitting would stop nodes or an unfinished torture run, or lose a draft or a run of the debugger. */
 export function askToQuit(state: State): State {
   const { torture } = state;
   const yes = { type: 'quit', detach: false } as const;
   const unsaved = `your run is not saved; to keep it, answer n and press ${keyFor(state.keymap, 'save-recording')}`;
   if (state.debug?.isUnsaved) return show(state, 'confirm', { question: 'quit', detail: unsaved, expected: null, yes });
+  const drafts = describeDrafts(state);
+  if (drafts !== null) {
+    const detail = state.ownsNodes ? `${drafts}; ${describeQuit(state)}` : drafts;
+    return show(state, 'confirm', { question: 'quit', detail, expected: null, yes });
+  }
   if (torture === null ? !state.ownsNodes : torture.end !== null) return emit(state, yes);
   const detail = torture === null ? describeQuit(state) : 'all faults end, the nodes stop, and the report is printed';
   return show(state, 'confirm', { question: torture === null ? 'quit' : 'end the run', detail, expected: null, yes });

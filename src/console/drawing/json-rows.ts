@@ -3,6 +3,7 @@
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByGrapheme } from '../../base/text/cell-width.ts';
+import { canIndentJson, indentJson } from '../../base/text/json-layout.ts';
 import {
   formatKubernetesObject,
   type KubernetesObjectName,
@@ -11,8 +12,6 @@ import {
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { dim, type Row, span } from './rows.ts';
 
-/** Values with more characters than this are shown as plain text and not parsed as JSON. */
-const MAX_JSON = 65_536;
 const MAX_TEXT = 16_384;
 const MAX_ROWS = 500;
 const OFFSET_CELLS = 8;
@@ -29,8 +28,8 @@ export function valueRows(value: string, width: number): ValueRows {
   const object = parseKubernetesObjectName(value);
   if (object !== null) return { kind: 'Kubernetes object', rows: objectRows(object), cut: false };
   if (isNonUtf8ByteText(value)) return byteRows(value, width);
-  if (value.length > MAX_JSON || !/^\s*[[{]/.test(value) || !isJson(value)) return textRows(value, width);
-  const lines = indentJson(value);
+  if (!canIndentJson(value)) return textRows(value, width);
+  const lines = indentJson(value, MAX_ROWS);
   const rows = lines.slice(0, MAX_ROWS).flatMap((line) => wrapJson(line, width));
   return { kind: 'JSON', rows: rows.slice(0, MAX_ROWS), cut: rows.length > MAX_ROWS || lines.length > MAX_ROWS };
 }
@@ -73,30 +72,6 @@ function objectRows({ apiVersion, kind, name, namespace }: KubernetesObjectName)
     ['name', name],
   ] as const;
   return fields.map(([label, text]) => [span(label.padEnd(11), 'title'), span(escapeForTerminal(text))]);
-}
-
-function isJson(value: string): boolean {
-  try {
-    JSON.parse(value);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Changes only the white space between tokens. Parsing would round numbers, reorder names and drop duplicates. */
-function indentJson(json: string): readonly string[] {
-  const lines = [''];
-  let depth = 0;
-  for (const [token] of json.matchAll(/"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s"[\]{},:]+/g)) {
-    if (lines.length > MAX_ROWS) break;
-    if (token === '}' || token === ']') lines.push('  '.repeat(--depth));
-    const compact = /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
-    lines[lines.length - 1] += token === ':' ? ': ' : compact;
-    if (token === '{' || token === '[') depth += 1;
-    if (token === '{' || token === '[' || token === ',') lines.push('  '.repeat(depth));
-  }
-  return lines;
 }
 
 function textRows(value: string, width: number): ValueRows {

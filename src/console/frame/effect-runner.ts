@@ -12,6 +12,7 @@ import type { CommandContext, CommandResult, ConsoleControls } from '../../ops/c
 import { runTypedLine } from '../../ops/commands/debug-commands.ts';
 import { commandResultFromError } from '../../ops/commands/failure.ts';
 import { nameChange, runAction } from '../../ops/commands/gate.ts';
+import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
 import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
@@ -22,7 +23,7 @@ import { withTargets } from '../actions/commands.ts';
 import { keyFor } from '../input/keymap.ts';
 import { keyJournal } from '../state/key-journal.ts';
 import { clientAt, markAsPast } from '../state/key-moment.ts';
-import type { EditorOutcome, Effect, Message, Task } from '../state/messages.ts';
+import type { Effect, Message, Task } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
@@ -237,7 +238,11 @@ export class EffectRunner {
       const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
       batcher.flush();
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
-      finish(markAsPast(result, spec, moment), changes ? redactCommand(nameChange(line, action), hidesValues) : null, action);
+      finish(
+        markAsPast(result, spec, moment),
+        changes && result.toEdit === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
+        action,
+      );
     };
     const consequence = effect.isConfirmed ? null : await question('prompt');
     if (consequence === null) return run();

@@ -6,8 +6,9 @@ import { askToQuit } from '../actions/commands.ts';
 import { bind, isPresent } from '../actions/keys.ts';
 import { returnToLive } from '../actions/travel.ts';
 import { keyFor } from '../input/keymap.ts';
+import { describeDrafts } from '../state/drafts.ts';
 import { emit } from '../state/messages.ts';
-import { type Binding, homeOf, overlayOf, tabOf, tabsOf, viewOf } from '../state/pane.ts';
+import { type Binding, homeOf, overlayOf, show, tabOf, tabsOf, viewOf } from '../state/pane.ts';
 import { closed, goTo, notify, readOnlyReason, type State } from '../state/state.ts';
 
 /** Milliseconds after a first Ctrl-C within which a second one quits the console. */
@@ -56,8 +57,14 @@ export function interrupt(state: State): State {
   const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
   const stops = state.ownsNodes ? ` and stops ${nodes} (${keyFor(state.keymap, 'detach')} leaves them running)` : '';
   const ends = state.torture === null ? stops : ' and ends the run';
-  const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : ends}.`;
+  const drafts = describeDrafts(state);
+  const text = `Ctrl-C again quits${state.debug?.isUnsaved ? ' without saving your run' : ends}.${drafts === null ? '' : ` That ${drafts}.`}`;
   return notify({ ...state, quitArmedUntil: state.now + QUIT_ARMED_MS }, text, 'warn');
+}
+
+function detach(state: State): State {
+  const [detail, yes] = [describeDrafts(state), { type: 'quit', detach: true } as const];
+  return detail === null ? emit(state, yes) : show(state, 'confirm', { question: 'detach', detail, expected: null, yes });
 }
 
 const nextTheme = (state: State): State =>
@@ -68,7 +75,7 @@ export const GENERAL_KEYS: readonly Binding[] = [
   { ...bind('view-before', 'shift-tab', 'Open the previous view.', (state) => nextView(state, -1)), leavesPage: true },
   bind('back', 'escape', 'Close what is open, then clear the filter, then the selection, then return to live.', goBack),
   {
-    ...bind('detach', 'd', 'Quit and keep the nodes running.', (state) => emit(state, { type: 'quit', detach: true })),
+    ...bind('detach', 'd', 'Quit and keep the nodes running.', detach),
     hint: 'detach',
     needs: 'detach',
     isOffered: isPresent,

@@ -35,7 +35,8 @@ export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEdit
 const namedKey = (name: string): LineEditorInputEvent => ({ type: 'key', name });
 
 function withModifiers(name: string, key: KeyFlags): string {
-  if (key.ctrl && (name === 'left' || name === 'right')) return `ctrl-${name}`;
+  if (key.ctrl && ['left', 'right', 'home', 'end'].includes(name)) return `ctrl-${name}`;
+  if (key.meta && (name === 'left' || name === 'right')) return `alt-${name}`;
   if (key.meta && (name === 'backspace' || name === 'delete')) return 'alt-backspace';
   return name;
 }
@@ -54,10 +55,18 @@ function splitText(input: string): readonly LineEditorInputEvent[] {
 /** Full-width punctuation that Chinese and Japanese input methods send, and the ASCII key that is meant. */
 const FULL_WIDTH_KEYS: Readonly<Record<string, string>> = { '：': ':', '？': '?', '／': '/' };
 
+/** These keys differ from the plain ones only in typed text. */
+const PLAIN_KEYS: Readonly<Record<string, string>> = {
+  'ctrl-home': 'home',
+  'ctrl-end': 'end',
+  'alt-left': 'left',
+  'alt-right': 'right',
+};
+
 /** Returns the name of a key in the key map: the character itself, `space`, or a name such as `escape`. */
 export function keyName(key: LineEditorInputEvent): string | null {
   if (key.type === 'paste') return null;
-  if (key.type === 'key') return key.name;
+  if (key.type === 'key') return PLAIN_KEYS[key.name] ?? key.name;
   return key.text === ' ' ? 'space' : (FULL_WIDTH_KEYS[key.text] ?? key.text);
 }
 

@@ -14,7 +14,6 @@ import { faultsView } from './faults/faults.ts';
 import { filterPrompt } from './filter/filter.ts';
 import { helpPage } from './help/help.ts';
 import { keyPage } from './key/key.ts';
-import { keyTree } from './key-tree/key-tree.ts';
 import { keyAction } from './keys/action.ts';
 import { keysView } from './keys/keys.ts';
 import { leasesView } from './leases/leases.ts';
@@ -57,7 +56,6 @@ export const PANES = register({
     nodePage,
     eventPage,
     keyPage,
-    keyTree,
     valueEditor,
     keyAction,
   ],

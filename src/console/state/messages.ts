@@ -7,6 +7,7 @@ import type { ClusterAction, ClusterDriver, ClusterEvent, ClusterStatus, SafetyC
 import type { DebuggerRequest, DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { MessageTrace } from '../../ops/cluster/trace/message-log.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
+import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import type { ActionConsequence } from '../../ops/explain/consequence.ts';
 import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
@@ -77,8 +78,6 @@ export type Message =
   | { readonly type: 'completed'; readonly line: string; readonly completion: CommandLineCompletion }
   | { readonly type: 'previewed'; readonly line: string; readonly text: string; readonly severity: Severity }
   | (Stamped & { readonly type: 'task-done'; readonly task: Task; readonly result: unknown });
-
-export type EditorOutcome = { readonly text: string } | { readonly problem: string };
 
 export interface TaskContext {
   readonly driver: ClusterDriver;

@@ -90,7 +90,6 @@ export interface Requests {
   readonly event: { readonly seq: number };
   /** `kv` is shown until the key's history is loaded. */
   readonly key: { readonly key: string; readonly kv?: KeyValue };
-  readonly usage: { readonly prefix: string };
   readonly edit: { readonly kv: KeyValue; readonly inEditor: boolean };
   readonly restore: { readonly current: KeyValue | null; readonly old: KeyValue };
 }
@@ -130,6 +129,8 @@ export interface View extends Pane {
   readonly about?: string;
   /** A narrow tab bar names only the main views. */
   readonly isMain?: true;
+  /** The view draws the `renderValuePane` of an open overlay. */
+  readonly hasValuePane?: true;
   /** The view draws its own frames, and gets the whole body. */
   readonly hasFrames?: true;
   /** The timeline and plots take the rows that the view leaves; with `all`, so do the newest events. */
@@ -179,6 +180,8 @@ export interface Overlay<T extends OverlayState = OverlayState> extends Pane {
   readonly isModal?: true;
   readonly isLive?: true;
   render?(state: State, own: T, area: Area, glyphs: Glyphs): readonly Row[];
+  /** Takes the place of the value in a view that has a pane for it. */
+  renderValuePane?(own: T, area: Area, glyphs: Glyphs): readonly Row[];
   statusLine?(state: State, own: T, width: number, glyphs: Glyphs): StatusLine;
   /** A text that replaces the hints. */
   footer?(own: T): { readonly text: string; readonly severity: Severity } | null;

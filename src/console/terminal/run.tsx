@@ -7,9 +7,11 @@ import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { capabilitiesOf } from '../../ops/cluster/driver.ts';
 import { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { saveClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { LineHistory } from '../../ops/shell/line-history.ts';
+import { editInExternalEditor } from '../../ops/terminal/external-editor.ts';
 import type { Size } from '../drawing/layout.ts';
 import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
 import { EffectRunner } from '../frame/effect-runner.ts';
@@ -19,7 +21,6 @@ import { mapParts } from '../frame/parts.ts';
 import { createState } from '../frame/registry.ts';
 import { type Screen, Store } from '../frame/store.ts';
 import { PANES } from '../panes/all.ts';
-import type { EditorOutcome } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { RecordingNavigator } from '../state/recording-navigator.ts';
 import type { State } from '../state/state.ts';
@@ -28,7 +29,6 @@ import { BACKGROUND_QUERY, backgroundFromEnv, parseBackgroundReply } from './bac
 import { ConsoleInput, discardInput, type TerminalInputStream } from './console-input.ts';
 import { ConsoleOutput, formatClipboardSequence, type TerminalOutput } from './console-output.ts';
 import { formatCrashReport } from './crash-card.ts';
-import { editInExternalEditor } from './external-editor.ts';
 import { render } from './ink.ts';
 import type { ConsoleExitResult, ConsoleOptions, LessonController } from './options.ts';
 

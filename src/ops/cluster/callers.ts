@@ -44,11 +44,14 @@ export async function readUsage(
   { nodes }: ClusterStatus,
   leader: NodeId,
   prefix: string,
+  separators?: string,
 ): Promise<KeyStorageUsageByPrefix> {
-  const report = await client.usage(leader, prefix);
+  const report = await client.usage(leader, prefix, { separators });
   if (!report.rows.some(({ writers }) => writers.some(isUnnamed))) return report;
   const followers = nodes.filter(({ id, state, status }) => id !== leader && state === 'up' && status?.etcdApi !== undefined);
-  const answers = await Promise.all(followers.map(({ id }) => client.usage(id, prefix, ASK).catch(() => null)));
+  const answers = await Promise.all(
+    followers.map(({ id }) => client.usage(id, prefix, { ...ASK, separators }).catch(() => null)),
+  );
   const rows = Map.groupBy(
     answers.flatMap((answer) => answer?.rows ?? []),
     (row) => row.prefix,

@@ -59,6 +59,8 @@ export interface SnapshotPart {
 export interface UsageOptions {
   /** Asks for sizes even if the engine must read all values for them. */
   readonly needsBytes?: boolean;
+  /** The characters that end a prefix, where the engine has a choice. */
+  readonly separators?: string;
   readonly signal?: AbortSignal;
 }
 

@@ -27,6 +27,7 @@ import type {
   ObservedNode,
   OwnNode,
   RepairAction,
+  UsageOptions,
 } from './driver.ts';
 import type { FaultController } from './faults/fault-controller.ts';
 import { type ClusterCleanupGuard, spawnFaultExpiryGuard } from './faults/guard-process.ts';
@@ -193,9 +194,9 @@ export class NativeDriver implements ClusterDriver {
   readonly logRows = (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> =>
     this.#client.logRows(node, from, limit, { retry: false });
 
-  readonly usage = async (prefix: string): Promise<KeyStorageUsageByPrefix> => {
+  readonly usage = async (prefix: string, { separators }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();
-    return readUsage(this.#client, this.status(), leader, prefix);
+    return readUsage(this.#client, this.status(), leader, prefix, separators);
   };
 
   readonly clients = (): Promise<ClientList> => listClients(this.#client, this.status());

@@ -6,12 +6,14 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { KeyValue } from '../../store/kv/commands.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
 import type { WrittenKeys } from './keys/change/batch.ts';
 import type { Journal, JournalUpdate } from './keys/change/journal.ts';
+import type { ValueEditor } from './keys/value-edit.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
 export type CommandSurface = 'argv' | 'shell' | 'console';
@@ -70,6 +72,8 @@ export interface CommandContext {
   readonly isInteractive?: boolean;
   /** The changes that a bare `revert` takes back. The shell or console updates it from each result. */
   readonly journal?: Journal;
+  /** Present in an interactive shell. */
+  readonly editor?: ValueEditor;
   readonly lastFailure?: LastFailure | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
@@ -149,6 +153,8 @@ export interface CommandResult extends JournalUpdate {
   /** Whether `lines` of the command's result are sentences, which may be wrapped between words. */
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
+  /** Asks the console to open its editor. `kv` is null for a new key. */
+  readonly toEdit?: { readonly key: string; readonly kv: KeyValue | null; readonly discardsDraft: boolean };
 }
 
 /** A change to keys that was planned, so that the user can see it first. */

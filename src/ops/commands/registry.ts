@@ -15,6 +15,7 @@ import type { CommandSpec, CommandSurface } from './command.ts';
 import { CONSOLE_ONLY_COMMANDS } from './console-commands.ts';
 import { DEBUG_COMMANDS } from './debug-commands.ts';
 import { FAULT_COMMANDS } from './faults/fault-commands.ts';
+import { EDIT_COMMAND } from './keys/edit-command.ts';
 import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
 import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
 import { OUTPUT_FORMAT_COMMAND } from './output.ts';
@@ -33,6 +34,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   WHY_COMMAND,
   DOCTOR_COMMAND,
   CAN_STOP_COMMAND,
+  EDIT_COMMAND,
   OUTPUT_FORMAT_COMMAND,
   ...CONSOLE_ONLY_COMMANDS,
   ...DEBUG_COMMANDS,

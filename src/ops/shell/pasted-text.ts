@@ -31,7 +31,16 @@ export function fitPasteToCommand(before: string, pasted: string): string {
   }
   const trimmed = text.replace(/[\r\n]+$/, '');
   const isArgument = /\S[ \t]+$/.test(before);
-  return isArgument && splitCommands(trimmed).length > 1 ? quoteConsoleShellWord(text) : trimmed;
+  if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed))) return trimmed;
+  return quoteConsoleShellWord(trimmed.includes('\n') ? text : trimmed);
+}
+
+/** Whether quotes are a part of the text, as in O'Brien or 5", and were not written for the shell. */
+function hasStrayQuotes(text: string): boolean {
+  const words = wordsOf(text)?.map(({ start, end }) => text.slice(start, end));
+  if (words === undefined && /^\s*[[{]/.test(text)) return false;
+  if (words === undefined && text.includes('\n')) return true;
+  return (words ?? [text]).some((word) => /^[^"'[{]*[\p{L}\d]["']|^[^"'[{].*\n/u.test(word));
 }
 
 /** Splits at the line ends outside of quotes and JSON, and leaves out empty lines. An open quote takes the rest of the text. */

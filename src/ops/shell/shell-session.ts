@@ -7,10 +7,12 @@ import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.
 import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
+import type { EditorOutcome, ValueEditor } from '../commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import { formatForTerminal } from '../commands/render-result.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
+import { editInExternalEditor } from '../terminal/external-editor.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
 import { completeCommandLine, completedWord, remainingArgumentsHint, suggestFromHistory } from './completion.ts';
@@ -56,6 +58,7 @@ export class ShellSession {
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
   #lastFailure: LastFailure | null = null;
+  readonly #editor: ValueEditor = { open: (text) => this.#openEditor(text), drafts: new Map() };
   #journal: Journal = [];
   readonly #output: OutputFormatSetting;
   #answer: ((key: LineEditorInputEvent) => void) | null = null;
@@ -239,6 +242,7 @@ export class ShellSession {
         lastFailure: this.#lastFailure,
         isInteractive: true,
         journal: this.#journal,
+        editor: this.#editor,
       };
       const prepared = parseShellLineToCommand(text, context);
       if (!prepared.ok) {
@@ -372,6 +376,16 @@ export class ShellSession {
       Math.max(8, this.#columns() - stringWidth(prompt) - 1),
     );
     this.#write(`\r\x1b[K${prompt}${shown}${mark}\n`);
+  }
+
+  async #openEditor(text: string): Promise<EditorOutcome> {
+    this.#setRawMode(false);
+    this.#io.input.pause();
+    const outcome = await editInExternalEditor(text, this.#io.env, this.#running?.signal);
+    if (!this.#open) return outcome;
+    this.#setRawMode(true);
+    this.#io.input.resume();
+    return outcome;
   }
 
   #suspend(): void {

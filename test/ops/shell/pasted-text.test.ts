@@ -24,3 +24,11 @@ it('splits commands only at line ends outside of quotes, JSON and comments', () 
   expect(splitCommands(`${commands.join('\r\n\n')}\n`)).toEqual(commands);
   expect(splitCommands('get a\nput b "open\nget c')).toEqual(['get a', 'put b "open\nget c']);
 });
+
+it.each(["O'Brien\nD'Arcy", "O'Brien\nSmith", "O'Brien and D'Arcy", '5" nail\n7" nail'])('keeps the quotes of %j', (value) => {
+  expect(splitCommandLine(`put k ${fitPasteToCommand('put k ', value)}`).map((word) => word.text)).toEqual(['put', 'k', value]);
+});
+
+it.each(['"a\nb" --ttl 5s', '{\n"name": "O\'Brien"\n}', "'a b'"])('does not quote %j again', (pasted) => {
+  expect(fitPasteToCommand('put k ', pasted)).toBe(pasted);
+});

@@ -1,25 +1,27 @@
 /** Edits a value in the console or in the user's editor, or restores an old version. */
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
-import { parseKubernetesObjectName } from '../../../base/text/kubernetes-object.ts';
+import { escapeForTerminal } from '../../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { describeConflict, type SaveOutcome, saveValue } from '../../../ops/commands/keys/save-value.ts';
+import {
+  beginDraft,
+  type Draft,
+  type EditorOutcome,
+  findEditProblem,
+  findJsonWarning,
+} from '../../../ops/commands/keys/value-edit.ts';
 import { applyValueEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { findDraft, setDraft } from '../../state/drafts.ts';
 import { addToJournal } from '../../state/key-journal.ts';
-import { type EditorOutcome, startTask } from '../../state/messages.ts';
-import { type Overlay, ownState } from '../../state/pane.ts';
+import { startTask } from '../../state/messages.ts';
+import { type Overlay, ownState, viewOf } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
-import {
-  entersNewLine,
-  findJsonProblem,
-  isEditableValue,
-  isInlineValue,
-  type KeyEdit,
-  type SaveOutcome,
-  saveValue,
-} from './save.ts';
+import { draftOf, entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
 
 export const valueEditor: Overlay<KeyEdit> = {
@@ -27,31 +29,37 @@ export const valueEditor: Overlay<KeyEdit> = {
   kind: 'prompt',
   isModal: true,
   opens: {
-    edit: (state, { kv, inEditor }) => refuseChange(state) ?? beginEdit(state, kv, inEditor),
+    edit: (state, { kv, inEditor }) => refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor),
     restore: (state, { current, old }) =>
       refuseChange(state) ??
       atStage(
         state,
-        createEdit('restore', old, current),
+        createEdit('restore', old.key, { base: current, layout: null, text: old.value }),
         'confirm',
         `Enter writes the value of rev ${old.modRevision} as a new version.`,
       ),
   },
-  render: (_, edit, area, glyphs) => renderEditPanel(edit, area, glyphs),
-  statusLine: (_, edit, width, glyphs) => renderEditLine(edit, width, glyphs),
+  update: (state, message) => {
+    const asked = message.type === 'finished' && state.overlay === null ? message.result.toEdit : undefined;
+    if (asked === undefined) return state;
+    return beginEdit(asked.discardsDraft ? setDraft(state, asked.key, null) : state, asked.key, asked.kv, false);
+  },
+  render: (state, edit, area, glyphs) => (viewOf(state).hasValuePane ? [] : renderEditPanel(edit, area, glyphs)),
+  renderValuePane: renderEditPanel,
+  cancel: closeEdit,
+  statusLine: (_, edit, _width, glyphs) => renderEditLine(edit, glyphs),
   hints: (_, edit) => listEditHints(edit),
   onKey: (state, edit, key) => {
     const name = keyName(key);
     if (edit.stage === 'busy') return state;
-    if (name === 'escape') return notify(closed(state), 'The edit was discarded.');
+    if (name === 'escape') return closeEdit(state, edit);
+    if (name === 'ctrl-x') return notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
       return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit);
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
-    if (!isEditableValue(edit.line.text)) return state;
+    if (!isEditable(edit)) return state;
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
-    // A question covers the lines of a value, and a confirmation holds only for the text that it showed.
-    const resumes = !isInlineValue(line.text) || (edit.stage === 'confirm' && line.text !== edit.line.text);
-    return withOverlay<KeyEdit>(state, { ...edit, line, stage: resumes ? 'typing' : edit.stage });
+    return withOverlay<KeyEdit>(state, { ...edit, line, stage: 'typing', notice: edit.stage === 'typing' ? edit.notice : '' });
   },
 };
 
@@ -59,13 +67,21 @@ function atStage(state: State, edit: KeyEdit, stage: KeyEdit['stage'], notice = 
   return withOverlay({ ...state, flash: null }, { ...edit, stage, notice, since: state.now });
 }
 
-function createEdit(purpose: KeyEdit['purpose'], { key, value }: KeyValue, base: KeyValue | null): KeyEdit {
+function createEdit(
+  purpose: KeyEdit['purpose'],
+  key: string,
+  { base, layout, text }: Draft,
+  cursor = text.includes('\n') ? 0 : text.length,
+): KeyEdit {
+  const line = replaceEditorText(EMPTY_LINE_EDITOR_STATE, text, cursor);
   return {
     type: 'edit',
     key,
     purpose,
     base,
-    line: replaceEditorText(EMPTY_LINE_EDITOR_STATE, value, value.includes('\n') ? 0 : value.length),
+    origin: base,
+    layout,
+    line,
     warnedText: null,
     stage: 'typing',
     notice: '',
@@ -73,13 +89,26 @@ function createEdit(purpose: KeyEdit['purpose'], { key, value }: KeyValue, base:
   };
 }
 
-function beginEdit(state: State, kv: KeyValue, inEditor: boolean): State {
-  if (parseKubernetesObjectName(kv.value) !== null)
-    return notify(state, 'This is a Kubernetes object: change it with kubectl edit.', 'warn');
-  if (isNonUtf8ByteText(kv.value))
-    return notify(state, 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE', 'warn');
-  const edit = createEdit('edit', kv, kv);
-  return inEditor ? openEditor(state, edit) : atStage(state, edit, 'typing');
+function beginEdit(state: State, key: string, kv: KeyValue | null, inEditor: boolean): State {
+  const problem = findEditProblem(kv?.value ?? '');
+  if (problem !== null) return notify(state, problem, 'warn');
+  const draft = findDraft(state, key);
+  const edit = createEdit('edit', key, draft ?? beginDraft(kv), draft?.cursor);
+  return inEditor
+    ? openEditor(state, edit)
+    : atStage(state, edit, 'typing', draft === undefined ? '' : 'This is your unsaved draft.');
+}
+
+const dropDraft = (state: State, { key, purpose }: KeyEdit): State => (purpose === 'edit' ? setDraft(state, key, null) : state);
+
+function closeEdit(state: State, edit: KeyEdit): State {
+  const { key, purpose, stage, base, line } = edit;
+  if (!isChanged(edit) || (purpose === 'restore' && stage !== 'typing')) return closed(dropDraft(state, edit));
+  const how = base !== null && viewOf(state).hasValuePane ? keyFor(state.keymap, 'edit-key') : `:edit ${quoteWordIfNeeded(key)}`;
+  return notify(
+    closed(setDraft(state, key, { ...draftOf(edit), cursor: line.cursor })),
+    `Your draft is kept. ${how} opens it again.`,
+  );
 }
 
 function openEditor(state: State, edit: KeyEdit): State {
@@ -94,25 +123,25 @@ function onEdited(state: State, outcome: EditorOutcome): State {
   const edit = ownState(state, valueEditor);
   if (edit === null) return state;
   if ('text' in outcome) return submit(state, { ...edit, stage: 'typing', line: replaceEditorText(edit.line, outcome.text) });
-  if (edit.line.text !== edit.base?.value) return atStage(state, edit, 'failed', outcome.problem);
+  if (isChanged(edit)) return atStage(state, edit, 'failed', outcome.problem);
   return notify(closed(state), `${outcome.problem} Nothing was saved.`, 'warn');
 }
 
 function submit(state: State, edit: KeyEdit): State {
   const { key, base, line, stage } = edit;
   // After a failure the outcome may be unknown, so only the store can tell that nothing changes.
-  if (line.text === base?.value && stage !== 'failed') return notify(closed(state), 'The value is unchanged.');
-  const wasJson = edit.purpose === 'edit' && base !== null && findJsonProblem(base.value) === null;
-  const problem = wasJson && edit.warnedText !== line.text ? findJsonProblem(line.text) : null;
+  if (valueOfEdit(edit) === base?.value && stage !== 'failed')
+    return notify(closed(dropDraft(state, edit)), 'The value is unchanged.');
+  const problem = edit.purpose === 'edit' && edit.warnedText !== line.text ? findJsonWarning(draftOf(edit)) : null;
   if (problem !== null) {
-    const warning = `The stored value is valid JSON, and yours is not: ${problem}. Enter saves it anyway; type to correct it.`;
+    const warning = `${problem}. Enter saves it anyway; type to correct it.`;
     return atStage(state, { ...edit, warnedText: line.text }, 'confirm', warning);
   }
   if (stage === 'typing' && state.capabilities.has('confirmed-changes'))
     return atStage(state, edit, 'confirm', `Enter writes this value to ${state.status.name}.`);
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
-    run: ({ driver }) => saveValue(driver.kv, key, base, line.text),
+    run: ({ driver }) => saveValue(driver.kv, key, base, valueOfEdit(edit)),
     done: (later, outcome) => onSaved(later, edit, outcome),
   });
 }
@@ -123,7 +152,9 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   const isOpen = open?.key === edit.key && open.stage === 'busy';
   const succeed = (revision: number): State => {
     const result = { lines: ['OK'], trailer: `rev ${revision}`, exit: 0 };
-    const listed = changeEntry(addEntry(isOpen ? closed(state) : state, commandOf(edit)), state.nextId, { result });
+    const listed = changeEntry(addEntry(dropDraft(isOpen ? closed(state) : state, edit), commandOf(edit)), state.nextId, {
+      result,
+    });
     return recordChange(notify(listed, `Saved ${name}   rev ${revision}`), `${edit.purpose} ${name}`);
   };
   if (outcome.type === 'saved') {
@@ -131,7 +162,7 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
     return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, { written });
   }
   // A second attempt after an unknown outcome finds its own value.
-  if (outcome.type === 'conflict' && outcome.current?.value === edit.line.text) return succeed(outcome.current.modRevision);
+  if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit)) return succeed(outcome.current.modRevision);
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);
   if (!isOpen) return notify(state, `${name}: ${problem}`, 'error');
   return outcome.type === 'failed'
@@ -139,14 +170,12 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
     : atStage(state, { ...edit, base: outcome.current }, 'conflict', problem);
 }
 
-/** A value that cannot be typed on one line is read from standard input. */
-function commandOf({ key, base, line: { text } }: KeyEdit): string {
-  const lease = base?.lease === undefined ? '' : ` --lease ${base.lease}`;
-  return `put ${quoteWordIfNeeded(key)} ${isInlineValue(text) ? quoteWordIfNeeded(text) : '-'}${lease}`;
-}
+const MAX_TYPED_UNITS = 8_192;
 
-function describeConflict(current: KeyValue | null): string {
-  return current === null
-    ? 'Not saved: the key was deleted while you edited it.'
-    : `Not saved: the key was changed at rev ${current.modRevision} while you edited it.`;
+/** A value that cannot be typed on one line, or must stay hidden, is read from standard input. */
+function commandOf(edit: KeyEdit): string {
+  const [{ key, base }, value] = [edit, valueOfEdit(edit)];
+  const lease = base?.lease === undefined ? '' : ` --lease ${base.lease}`;
+  const canBeTyped = value.length <= MAX_TYPED_UNITS && escapeForTerminal(value) === value && isEditable(edit);
+  return `put ${quoteWordIfNeeded(key)} ${canBeTyped ? quoteWordIfNeeded(value) : '-'}${lease}`;
 }

@@ -1,20 +1,19 @@
-/** Draws an edit: the stored value against the new one, and the line on which it is typed. */
+/** Draws an edit: the text that is typed, or the stored value against the new one. */
 
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { findJsonSyntaxError } from '../../../base/text/json-layout.ts';
 import { hasMixedLineEnds, lineEndOf } from '../../../ops/shell/line-editor.ts';
 import { valueRows } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, plainText, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import type { StatusLine } from '../../state/pane.ts';
 import { diffRows } from '../../widgets/key-parts.ts';
-import { renderPromptLine } from '../../widgets/prompt.ts';
-import { entersNewLine, isEditableValue, isInlineValue, type KeyEdit } from './save.ts';
+import { entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { renderTextRows } from './text-rows.ts';
-
-const isOnOneLine = (edit: KeyEdit): boolean => isInlineValue(edit.line.text) && !entersNewLine(edit);
 
 export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const { key, purpose, base, line, stage, notice } = edit;
@@ -26,14 +25,15 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
     glyphs,
     [dim(about)],
   );
-  if (stage === 'typing')
-    return isOnOneLine(edit) ? [title] : [title, ...renderTextRows(line, { width, height: height - 1 }, glyphs)];
   const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
   const style = stage === 'failed' ? 'bad' : unlessFailed;
-  const words = wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, style));
+  const words = (notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)).map((text) =>
+    textRow(` ${text}`, style),
+  );
+  if (stage === 'typing') return [title, ...words, ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs)];
   if (stage === 'busy') return [title, ...words];
   const rowsOf = (value: string): readonly Row[] => valueRows(value, Math.max(8, width - 4)).rows;
-  const diff = diffRows(base === null ? [] : rowsOf(base.value), rowsOf(line.text));
+  const diff = diffRows(base === null ? [] : rowsOf(base.value), rowsOf(valueOfEdit(edit)));
   const room = Math.max(1, height - words.length - 2);
   const firstChange = diff.findIndex((row) => !plainText(row).startsWith(' '));
   const top = clamp(firstChange - 1, 0, diff.length - room);
@@ -46,11 +46,12 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
   return [title, ...words, legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
 }
 
-export function renderEditLine(edit: KeyEdit, width: number, glyphs: Glyphs): { readonly row: Row; readonly x: number | null } {
-  const { line, base } = edit;
-  if (isOnOneLine(edit)) return renderPromptLine(' value: ', line, width, glyphs);
-  if (!isEditableValue(line.text)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
-  const facts = [line.text === base?.value ? 'unchanged' : 'changed', ...describeLineEnds(line.text, base?.value ?? '')];
+export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): StatusLine {
+  const { line, base, layout } = edit;
+  if (!isEditable(edit)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
+  const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
+  if (layout === null) facts.push(...describeLineEnds(line.text, base?.value ?? ''));
+  else facts.push(findJsonSyntaxError(line.text) === null ? 'will be stored on one line, as it was' : 'not valid JSON');
   return { row: textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim'), x: null };
 }
 
@@ -61,14 +62,15 @@ function describeLineEnds(text: string, stored: string): readonly string[] {
 }
 
 export function listEditHints(edit: KeyEdit): readonly (readonly [string, string])[] {
-  const { stage, base } = edit;
+  const { stage, base, origin } = edit;
   if (stage === 'busy') return [];
   const resolveConflict = base === null ? 'create it again' : 'overwrite';
-  const save = stage === 'conflict' ? resolveConflict : 'save';
+  const save = base === origin ? 'save' : resolveConflict;
   return [
     [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
+    ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'],
+    ['Ctrl-X', 'discard'],
+    ['Ctrl-O', 'editor'],
     [entersNewLine(edit) ? 'Enter' : 'Ctrl-N', 'new line'],
-    ['Ctrl-O', 'open in editor'],
-    ['Esc', 'discard'],
   ];
 }

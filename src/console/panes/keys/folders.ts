@@ -1,4 +1,4 @@
-/** Folders in a sorted list of keys. A folder is a prefix that ends with a slash; the store knows nothing of it. */
+/** Folders in a sorted list of keys. A folder is a prefix that ends with `/` or `:`; the store knows nothing of it. */
 
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
@@ -20,14 +20,16 @@ export interface Folding {
   readonly toggled: ReadonlySet<string>;
 }
 
+export const SEPARATORS = '/:';
+
 /** Deeper levels stay a part of the name, so that the indentation leaves room for it. */
 const MAX_DEPTH = 8;
 
-/** The folders that contain `key`, the outermost first. A leading slash is no folder by itself. */
+/** The folders that contain `key`, the outermost first. A leading separator is no folder by itself. */
 export function foldersOf(key: string, prefix: string): readonly string[] {
   const folders: string[] = [];
-  for (let at = key.indexOf('/', prefix.length || 1); at >= 0 && folders.length < MAX_DEPTH; at = key.indexOf('/', at + 1)) {
-    folders.push(key.slice(0, at + 1));
+  for (let at = prefix.length || 1; at < key.length && folders.length < MAX_DEPTH; at += 1) {
+    if (SEPARATORS.includes(key.charAt(at))) folders.push(key.slice(0, at + 1));
   }
   return folders;
 }

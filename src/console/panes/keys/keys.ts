@@ -1,6 +1,7 @@
 /** The Keys view: the sorted keys of the store, and the value under the cursor. */
 
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { toValueSearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import {
@@ -19,20 +20,22 @@ import { MOVE_KEYS } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { sizeClass } from '../../drawing/layout.ts';
+import { keyFor } from '../../input/keymap.ts';
 import { loadDetail } from '../../state/key-detail.ts';
 import { addToJournal, keyJournal } from '../../state/key-journal.ts';
 import { canReadKeys } from '../../state/key-moment.ts';
 import { loadLeases } from '../../state/leases.ts';
 import { isStoreNewer } from '../../state/load.ts';
-import { type Binding, type Filter, show, type View } from '../../state/pane.ts';
+import { type Binding, type Filter, type Hint, show, type View } from '../../state/pane.ts';
 import { isRewound, notify, refuseChange, type State } from '../../state/state.ts';
 import { beginAction } from './action.ts';
 import { isKey } from './folders.ts';
-import { isScanned, type KeyList, keyList, loadPage, restartList } from './pages.ts';
-import { isScanning, loadResults, stopScan } from './results.ts';
+import { isScanned, type KeyList, keyList, loadPage, restartList, searchTextOf } from './pages.ts';
+import { hasNoMatch, isScanning, loadResults, stopScan } from './results.ts';
 import { nextOrderAfter } from './scan.ts';
 import {
   closeFolder,
+  isAllMarked,
   keyUnderCursor,
   marks,
   openFolder,
@@ -42,12 +45,14 @@ import {
   toggleMark,
   treeList,
 } from './tree.ts';
+import { loadUsage, measureAgain, showsUsage, toggleUsage } from './usage.ts';
 import { keysOfThePast, layoutOf, renderKeysView } from './view.ts';
 
+/** The mark on all matches ends with its search, or the next action would take keys that are out of sight. */
 const changeList = (state: State, change: Partial<KeyList>): State =>
-  restartList(state, { startsClosed: null, toggled: new Set(), ...change });
+  restartList(isAllMarked(state) ? marks.reset(state) : state, { startsClosed: null, toggled: new Set(), ...change });
 
-/** The tree of keys sets it, and so does a user who may not read all keys. */
+/** For a user who may not read all keys. */
 const PREFIX: Filter = {
   label: 'prefix',
   get: (state) => keyList.get(state).prefix,
@@ -68,10 +73,7 @@ const SEARCH: Filter = {
     ['!word', 'excludes'],
   ],
   stop: stopIfScanning,
-  get: (state) => {
-    const { prefix, search } = keyList.get(state);
-    return prefix === '' ? search : `${prefix}*`;
-  },
+  get: (state) => searchTextOf(keyList.get(state)),
   set: (state, text) =>
     changeList(state, /^[^\s*?!]+\*$/.test(text) ? { prefix: text.slice(0, -1), search: '' } : { prefix: '', search: text }),
 };
@@ -84,14 +86,26 @@ function nextOrder(state: State): State {
   return notify(restartList(state, { order }), `Ordered by ${order}.`);
 }
 
-/** Esc first stops a scan, and then clears the marks. */
+/** Esc first stops a scan, then clears the marks, and then hides the usage. */
 function goBack(state: State, run: (state: State) => State): State {
-  return stopIfScanning(state) ?? (marks.get(state).selections.length > 0 ? marks.reset(state) : run(state));
+  if (marks.get(state).selections.length > 0) return stopIfScanning(state) ?? marks.reset(state);
+  return stopIfScanning(state) ?? (showsUsage(state) ? toggleUsage(state) : run(state));
 }
 
 function openRow(state: State): State {
-  const row = rowUnderCursor(state);
+  const [row, keys] = [rowUnderCursor(state), keyList.get(state)];
+  const words = hasNoMatch(keys) ? toValueSearch(searchTextOf(keys)) : null;
+  if (words !== null) return SEARCH.set(state, words);
   return row === undefined || keyUnderCursor(state) ? onKey(state, (kv) => openKey(state, kv)) : toggleFolder(state, row);
+}
+
+/** After a search, marking all matches is the likely next step. */
+function listHints(state: State, usual: readonly Hint[]): readonly Hint[] {
+  const keys = keyList.get(state);
+  const hints = usual.map(([key, text]): Hint => [key, text === FILTER.hint ? 'search' : text]);
+  if (searchTextOf(keys) === '' || keys.rows.length === 0) return hints;
+  const markAll: Hint = [keyFor(state.keymap, 'mark-all-keys'), isAllMarked(state) ? 'unmark all' : 'mark all matches'];
+  return [markAll, ...hints.filter(([, text]) => text !== OPEN.hint && text !== 'mark')];
 }
 
 function onKey(state: State, run: (kv: KeyValue) => State): State {
@@ -123,7 +137,7 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'mark-all-keys',
     keys: ['a', 'ctrl-a'],
-    hint: 'mark all',
+    hint: null,
     summary: 'Mark all matches of the search, or all keys; pressed again, none.',
     run: toggleAllMarks,
   },
@@ -174,9 +188,9 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'key-usage',
     keys: ['t'],
-    hint: 'tree',
-    summary: 'Open the tree of keys below the filter, with the keys, bytes and writers of each prefix.',
-    run: (state) => show(state, 'usage', { prefix: keyList.get(state).prefix }),
+    hint: 'usage',
+    summary: 'Show the keys, bytes and writers of each folder in the list, or the values again.',
+    run: toggleUsage,
   },
   {
     action: 'leases',
@@ -216,14 +230,15 @@ export const keysView: View = {
     if (action === 'filter') return openSearch(state);
     return action === 'back' ? goBack(state, run) : run(state);
   },
-  hints: (_, usual) => usual.map(([key, text]) => [key, text === FILTER.hint ? 'search' : text]),
+  hints: listHints,
+  hasValuePane: true,
   open: openRow,
   copy: (state) => copiedValue(keyUnderCursor(state)?.value),
   render: (state, area, glyphs) =>
     canReadKeys(state) ? renderKeysView(state, area, glyphs) : keysOfThePast(state, area.width, glyphs),
   load: (before) => {
     const loadRows = isScanned(keyList.get(before)) ? loadResults : loadPage;
-    const state = loadRows(hasLeases(before) ? loadLeases(before, false) : before);
+    const state = loadUsage(loadRows(hasLeases(before) ? loadLeases(before, false) : before));
     const kv = state.overlay === null && sizeClass(state.size) === 'L' ? keyUnderCursor(state) : undefined;
     return kv === undefined ? state : loadDetail(state, kv.key);
   },
@@ -235,6 +250,6 @@ export const keysView: View = {
     if (isRewound(state, before)) return restartList(keyJournal.reset(state));
     const noted = message.type === 'finished' ? addToJournal(state, message.change ?? '', message.result) : state;
     const hasChanged = keyJournal.get(noted) !== keyJournal.get(before) && keyList.get(noted).loadedAt !== null;
-    return hasChanged ? keyList.set(noted, { isOutdated: true }) : noted;
+    return hasChanged ? keyList.set(measureAgain(noted), { isOutdated: true }) : noted;
   },
 };

@@ -4,23 +4,24 @@ import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { excerptAround, parseKeySearch, type TextRange } from '../../../ops/commands/keys/key-search.ts';
+import { excerptAround, parseKeySearch, type TextRange, toValueSearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { summarizeValue } from '../../drawing/json-rows.ts';
-import { panelTitle } from '../../drawing/panel.ts';
+import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, type Span, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { type Keymap, keyFor } from '../../input/keymap.ts';
+import { keyFor } from '../../input/keymap.ts';
 import { isStoreNewer, type ReadFailure } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
 import { renderTimeLeft } from '../../widgets/key-parts.ts';
 import { isKey, type TreeRow } from './folders.ts';
-import { isScanned, type KeyList, keyList } from './pages.ts';
-import { isScanning } from './results.ts';
+import { isScanned, type KeyList, keyList, searchTextOf } from './pages.ts';
+import { hasNoMatch, isScanning } from './results.ts';
 import { nextOrderAfter } from './scan.ts';
-import { isMarked, marks, treeOf } from './tree.ts';
+import { isAllMarked, isMarked, marks, treeOf } from './tree.ts';
+import { showsUsage, usageColumns } from './usage.ts';
 
 /** A lower list has no room for the row of further keys. */
 const MIN_HEIGHT_FOR_HINTS = 8;
@@ -33,9 +34,13 @@ export function listRows(state: State, width: number, height: number, glyphs: Gl
   if (keys.failure !== null)
     return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
   const head = isScanned(keys) ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)] : [title];
-  if (keys.rows.length === 0) return [...head, ...emptyRows(keys, state.keymap)];
-  const foot = height < MIN_HEIGHT_FOR_HINTS ? [] : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
+  const foot =
+    height < MIN_HEIGHT_FOR_HINTS || state.overlay !== null ? [] : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
   const area = { width, height: height - head.length - foot.length };
+  if (keys.rows.length === 0) {
+    const reasons = explainEmptyList(state, keys).flatMap((text) => paragraph(text, width, 'dim', glyphs));
+    return [...head, ...fitRows(reasons, area.height), ...foot];
+  }
   const { rows, cursor } = treeOf(state);
   const table = listTable(
     rows,
@@ -55,14 +60,15 @@ const ofKey =
     item !== null && isKey(item) ? cell(item) : '';
 
 function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
-  const { rows, search } = keyList.get(state);
-  const { match } = parseKeySearch(search);
+  const { match } = parseKeySearch(keyList.get(state).search);
   const hasMarks = marks.get(state).selections.length > 0;
+  // Beside folders, a key begins where their names do.
+  const margin = span(treeOf(state).rows.some(({ item }) => item === null || !isKey(item)) ? '  ' : '');
   const name = (row: TreeRow, isSelected: boolean): Row => {
     const { item, depth } = row;
     const lead = [span(hasMarks ? `${isMarked(state, row) ? glyphs.leader : ' '} ` : '', 'key'), span('  '.repeat(depth))];
-    if (item !== null && isKey(item)) return [...lead, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
-    const count = item === null ? '' : ` (${formatWithCommas(item.keyCount)})`;
+    if (item !== null && isKey(item)) return [...lead, margin, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
+    const count = item === null || showsUsage(state) ? '' : ` (${formatWithCommas(item.keyCount)})`;
     return [
       ...lead,
       dim(item === null ? '- ' : '+ '),
@@ -70,6 +76,13 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
       dim(count),
     ];
   };
+  const others = showsUsage(state) ? usageColumns(state) : valueColumns(state, width, glyphs);
+  return [column('KEY', 100, name, { shrinkTo: Math.floor(width * 0.4) }), ...others];
+}
+
+function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<TreeRow> {
+  const { rows, search } = keyList.get(state);
+  const { match } = parseKeySearch(search);
   const value = (kv: KeyValue): Row | string => {
     const range = match(kv)?.value ?? null;
     if (range === null) return summarizeValue(kv.value, width);
@@ -77,7 +90,6 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
     return [dim(isCut ? glyphs.ellipsis : ''), span(before), matchSpan(found), span(after)];
   };
   return [
-    column('KEY', 100, name, { shrinkTo: Math.floor(width * 0.4) }),
     rows.some((item) => isKey(item) && item.lease !== undefined) &&
       rightColumn(
         'LEFT',
@@ -173,21 +185,33 @@ function actionHints(state: State): Row {
 function remarkOf(state: State): Row {
   const [keys, { selections }] = [keyList.get(state), marks.get(state)];
   const parts: readonly Row[] = [
-    ...(selections.length === 0 ? [] : [[span(`${formatWithCommas(selections.length)} marked`, 'key')]]),
+    ...(selections.length === 0
+      ? []
+      : [[span(`${isAllMarked(state) ? 'all' : formatWithCommas(selections.length)} marked`, 'key')]]),
     ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
     ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
     ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
     ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
   ];
-  return joined(parts.length > 0 ? parts : [hint(state, 'key-usage', 'tree'), hint(state, 'leases', 'leases')]);
+  return joined(
+    parts.length > 0
+      ? parts
+      : [hint(state, 'key-usage', showsUsage(state) ? 'values' : 'usage'), hint(state, 'leases', 'leases')],
+  );
 }
 
-function emptyRows(keys: KeyList, keymap: Keymap): readonly Row[] {
-  if (isScanned(keys) && isScanning(keys)) return [];
-  if (keys.loadedAt === null) return [textRow(' Loading the first keys', 'dim')];
-  if (keys.search !== '') return [textRow(' No name or value matches. Esc clears the search.', 'dim')];
-  if (keys.isStopped) return [];
-  if (keys.at !== null && keys.prefix === '') return [textRow(' The store was empty.', 'dim')];
-  if (keys.prefix !== '') return [textRow(' No key has this prefix. Esc clears the filter.', 'dim')];
-  return [[dim(' The store is empty. Press '), span(keyFor(keymap, 'new-key'), 'key'), dim(' to add a key.')]];
+function explainEmptyList(state: State, keys: KeyList): readonly string[] {
+  if (!hasNoMatch(keys)) return isScanned(keys) ? [] : ['Loading the first keys'];
+  const [text, { keymap }] = [searchTextOf(keys), state];
+  if (text === '')
+    return [keys.at === null ? `The store is empty. Press ${keyFor(keymap, 'new-key')} to add a key.` : 'The store was empty.'];
+  const words = toValueSearch(text);
+  const none = keys.prefix === '' ? `No ${text.includes('*') ? 'key' : 'name or value'} matches` : 'No key has this prefix';
+  return [
+    `${none}. Esc clears the search.`,
+    ...(words === null
+      ? []
+      : ['A pattern with * matches only names.', `${keyFor(keymap, 'open')} searches the values too, for: ${words}`]),
+    ...(words === null && canChange(state) ? ['A deleted key comes back with :revert KEY'] : []),
+  ];
 }

@@ -91,6 +91,9 @@ const pageRows = (state: State): number => (isPolled(state) ? POLLED_ROWS : PAGE
 /** The store can list keys only by name, and find them only by prefix. */
 export const isScanned = ({ search, order }: KeyList): boolean => search !== '' || order !== 'name';
 
+/** The search as the user has typed it. */
+export const searchTextOf = ({ prefix, search }: KeyList): string => (prefix === '' ? search : `${prefix}*`);
+
 /** Drops the loaded rows, so that the list is loaded from its start. */
 export function restartList(state: State, change: Partial<KeyList> = {}): State {
   const { prefix, search, order, startsClosed, toggled, at } = keyList.get(state);
@@ -114,6 +117,8 @@ export function loadPage(shown: State): State {
   const keys = keyList.get(state);
   if (keys.loading !== null) return state;
   if (keys.loadedAt === null) return request(state, 'from', keys.prefix, pageRows(state));
+  if (keys.failure === null && keys.rows.length === 0 && keys.first > 0)
+    return request(state, 'end', prefixRangeEnd(keys.prefix) ?? '', pageRows(state));
   const [first, last] = [keys.rows[0], keys.rows.at(-1)];
   const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
   const hasChanged = keys.isOutdated || (keys.at === null && isStoreNewer(state, keys.revision));
@@ -152,21 +157,23 @@ function request(state: State, kind: PageRequest['kind'], key: string, limit: nu
 
 function applyPage(keys: KeyList, kind: PageRequest['kind'], page: Page): Partial<KeyList> {
   const { items, count, revision, startsClosed } = page;
-  const placed = positionPage(keys, kind, items, count);
+  // The keys before the loaded rows may have changed too. With closed folders among them, their number is only a bound.
+  const { keysBefore = keys.first } = page;
+  const first = keys.hasClosedFolders ? Math.min(keys.first, keysBefore) : keysBefore;
+  const placed = positionPage({ ...keys, first }, kind, items, count);
   const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
   // Rows before the loaded ones, or at the end, correct the positions that were estimated.
-  let shift = kind === 'end' ? placed.total - keys.total : 0;
+  let shift = kind === 'end' ? placed.total - keys.total : first - keys.first;
   if (kind === 'before') shift = placed.first + items.length - keys.first;
   const pending = keys.pendingCursor === null ? null : Math.max(0, keys.pendingCursor + shift);
   const wanted = found >= 0 ? placed.first + found : (pending ?? keys.cursor + shift);
   const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
   const isOnTheWay = pending !== null && pending !== cursor && pending < placed.total && items.length > 0;
-  const isWholeRange = kind === 'from' || kind === 'end' || (kind === 'around' && keys.first === 0);
   return {
     ...placed,
     revision,
     startsClosed,
-    keyCount: isWholeRange ? page.keyCount : keys.keyCount,
+    keyCount: page.keyCount ?? keys.keyCount,
     hasClosedFolders: keys.hasClosedFolders || !items.every(isKey),
     failure: null,
     cursor,

@@ -23,8 +23,10 @@ export interface Page {
   readonly items: readonly ListItem[];
   /** The items, and the keys beyond them. Closed folders among those make the list shorter once they are read. */
   readonly count: number;
-  /** All keys of the requested range. */
-  readonly keyCount: number;
+  /** All keys with the prefix. A page that only extends the list does not count them. */
+  readonly keyCount?: number;
+  /** For a reload: the keys before its first row. */
+  readonly keysBefore?: number;
   readonly revision: number;
   readonly startsClosed: boolean;
 }
@@ -47,6 +49,18 @@ function boundsOf({ prefix, kind, key }: PageRequest): Bounds {
 export const nameAfter = (item: ListItem): string =>
   (isKey(item) ? null : prefixRangeEnd(item.key)) ?? smallestKeyAfter(item.key);
 
+async function countKeys(
+  kv: KvClient,
+  { kind, prefix, key }: PageRequest,
+  inRange: number,
+  options: ReadOptions,
+): Promise<Pick<Page, 'keyCount' | 'keysBefore'>> {
+  if (kind === 'before' || kind === 'after') return {};
+  if (kind !== 'around' || key === prefix) return { keyCount: inRange };
+  const { count } = await kv.range({ start: prefix, end: key, countOnly: true }, options);
+  return { keyCount: count + inRange, keysBefore: count };
+}
+
 async function readItems(kv: KvClient, request: PageRequest, options: ReadOptions): Promise<Page> {
   const isReverse = request.kind === 'before' || request.kind === 'end';
   const read = (bounds: Bounds, limit: number): Promise<RangeResult> =>
@@ -55,8 +69,9 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
   let page = await read(all, request.limit);
   const { count: keyCount, revision } = page;
   const startsClosed = request.startsClosed ?? keyCount > MAX_OPEN_KEYS;
+  const counts = await countKeys(kv, request, keyCount, options);
   const items: ListItem[] = [];
-  const withKeysLeft = (left: number): Page => ({ items, count: items.length + left, keyCount, revision, startsClosed });
+  const withKeysLeft = (left: number): Page => ({ items, count: items.length + left, ...counts, revision, startsClosed });
   for (;;) {
     items.push(...foldKeys(page.kvs, { ...request, startsClosed }));
     const [last, left, wanted] = [items.at(-1), page.count - page.kvs.length, request.limit - items.length];

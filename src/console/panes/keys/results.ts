@@ -13,6 +13,12 @@ const PAGE_DEADLINE_MS = 5_000;
 export const isScanning = ({ scan, isStopped, failure }: KeyList): boolean =>
   scan?.next !== null && !isStopped && failure === null;
 
+/** Whether all keys were looked at, and none is listed. */
+export const hasNoMatch = (keys: KeyList): boolean =>
+  keys.rows.length === 0 &&
+  keys.failure === null &&
+  (isScanned(keys) ? keys.hasAllResults : keys.loadedAt !== null && keys.total === 0);
+
 export function loadResults(shown: State): State {
   if (!canReadKeys(shown)) return shown;
   const state = atMoment(shown);

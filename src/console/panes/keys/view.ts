@@ -11,7 +11,9 @@ import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, sideBySide, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
+import { findDraft } from '../../state/drafts.ts';
 import { findDetail } from '../../state/key-detail.ts';
+import { overlayOf } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderReplicas } from '../../widgets/key-parts.ts';
 import { isKey } from './folders.ts';
@@ -27,6 +29,8 @@ interface Layout {
   readonly beside: number;
 }
 
+const MIN_LIST_ROWS = 4;
+
 export function layoutOf(size: Size): Layout {
   const body = innerArea(size).height;
   const kind = sizeClass(size);
@@ -37,15 +41,22 @@ export function layoutOf(size: Size): Layout {
 
 export function renderKeysView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const plan = layoutOf(state.size);
+  const editor =
+    state.overlay && overlayOf(state)?.renderValuePane?.(state.overlay, { width: plan.beside || width, height }, glyphs);
   if (plan.beside > 0) {
     const left = width - plan.beside - 3;
     return sideBySide(
       [
         { rows: fitRows(listRows(state, left, height, glyphs), height), width: left },
-        { rows: valueAndNodes(state, plan.beside, height, glyphs), width: plan.beside },
+        { rows: editor ?? valueAndNodes(state, plan.beside, height, glyphs), width: plan.beside },
       ],
       glyphs,
     );
+  }
+  if (editor) {
+    // The pane grows with the text, until the list has no room for a key.
+    const rest = height - Math.max(plan.value, editor.length);
+    return rest < MIN_LIST_ROWS ? editor : [...fitRows(listRows(state, width, rest, glyphs), rest), ...editor];
   }
   const list = fitRows(listRows(state, width, plan.list, glyphs), plan.list);
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, glyphs)];
@@ -65,7 +76,10 @@ function valuePane(state: State, width: number, height: number, glyphs: Glyphs):
   if (kv === undefined) return folderPane(state, width, glyphs);
   const { kind, rows, cut } = valueRows(kv.value, Math.max(8, width - 2));
   const size = formatByteSize(storedByteLength(kv.value));
-  const title = panelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [dim(size)]);
+  const title = panelTitle(`VALUE ${kind === 'empty' ? '(empty)' : kind}`, width, glyphs, [
+    span(findDraft(state, kv.key) ? 'has a draft  ' : '', 'warn'),
+    dim(size),
+  ]);
   const about = wrapLabelled(width, [
     ['created', String(kv.createRevision)],
     ['changed', String(kv.modRevision)],
@@ -89,7 +103,13 @@ function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[]
     panelTitle(`FOLDER ${sanitizeUntrustedText(row.key, width)}`, width, glyphs, count),
     hint('open', row.item === null ? 'closes it' : 'opens it'),
     hint('mark-key', `marks ${subject}`),
-    ...(canChange(state) ? [hint('rename-keys', `renames ${subject}`), hint('delete-key', `deletes ${subject}`)] : []),
+    ...(canChange(state)
+      ? [
+          hint('copy-keys', `copies ${subject}`),
+          hint('rename-keys', `renames ${subject}`),
+          hint('delete-key', `deletes ${subject}`),
+        ]
+      : []),
   ];
 }
 

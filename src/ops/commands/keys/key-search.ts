@@ -47,6 +47,16 @@ export function parseKeySearch(text: string): KeySearch {
   };
 }
 
+/** The search with its patterns turned into words, which are also looked for in values. Null if it has no such pattern. */
+export function toValueSearch(text: string): string | null {
+  const words = text.trim().split(/\s+/);
+  const plain = words
+    .flatMap((word) => (word.includes('*') && !word.startsWith('!') ? word.split(/[*?]/) : word))
+    .filter(Boolean)
+    .join(' ');
+  return plain === '' || plain === words.join(' ') ? null : plain;
+}
+
 const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 function wordFinder(word: string): KeySearch['match'] {

@@ -4,7 +4,7 @@ import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { formatDuration, formatElapsedTime } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
-import { formatStoredValue } from '../../../base/text/stored-value.ts';
+import { formatReadableValue, formatStoredValue } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { RetryUnknownOptions } from '../../../client/call.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
@@ -133,7 +133,7 @@ const get = defineCommand({
     }
     const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
     return {
-      lines: [formatStoredValue(kv.value)],
+      lines: context.isInteractive ? formatReadableValue(kv.value) : [formatStoredValue(kv.value)],
       raw: kv.value,
       json: { ...keyValueToJson(kv) },
       exit: 0,

@@ -8,7 +8,8 @@ import type { KeyValue } from '../../../store/kv/commands.ts';
 import { defineCommand } from '../command.ts';
 import { getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { excerptAround, type KeyMatch, parseKeySearch } from './key-search.ts';
+import { formatCommand } from './change/advice.ts';
+import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
 
 const CONTEXT_UNITS = 24;
 
@@ -54,8 +55,11 @@ export const SEARCH_COMMAND = defineCommand({
     }
     const lines = matches.map(({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`);
     const notice = `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`;
+    const words = matches.length === 0 && context.isInteractive ? toValueSearch(getRequiredArgument(args, 'text')) : null;
+    const offer =
+      words === null ? [] : [`A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`];
     return {
-      lines: lines.length === 0 ? ['(no match)'] : lines,
+      lines: lines.length === 0 ? ['(no match)', ...offer] : lines,
       raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
       json: { matches, searched, more, revision },
       table: { columns: ['KEY', 'IN', 'EXCERPT'], rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']) },

@@ -30,8 +30,7 @@ describe('an edit', () => {
       await session.press('e');
       session.store.put({ key: 'setting', value });
       const text = await session.press('X', 'enter');
-      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX', 'value: originalX'])
-        expect(text).toContain(part);
+      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX']) expect(text).toContain(part);
       expect(stored(session)?.value).toBe(value);
       await session.press('Y', 'enter');
       expect(stored(session)?.value).toBe('originalXY');
@@ -51,7 +50,7 @@ describe('an edit', () => {
     session.onCall = () => {
       throw new RpcError('NO_QUORUM');
     };
-    expect(await session.press('e', 'X', 'enter')).toContain('value: originalX');
+    expect(await session.press('e', 'X', 'enter')).toContain('+ originalX');
     session.onCall = () => {};
     await session.press('enter');
     expect(stored(session)?.value).toBe('originalX');
@@ -152,10 +151,10 @@ describe('a value of several lines', () => {
 
 it('warns before it saves broken JSON in place of valid JSON', async () => {
   const session = await onKey('{"a":1}');
-  expect(await session.press('e', 'backspace', 'enter')).toContain('yours is not');
+  expect(await session.press('e', 'ctrl-end', 'backspace', 'ctrl-s')).toContain('yours is not');
   expect(stored(session)?.value).toBe('{"a":1}');
   await session.press('enter');
-  expect(stored(session)?.value).toBe('{"a":1');
+  expect(stored(session)?.value).toBe('{\n  "a": 1\n');
 });
 
 it('shows a pasted list of commands, and runs it until a command fails', async () => {
@@ -167,4 +166,21 @@ it('shows a pasted list of commands, and runs it until a command fails', async (
   expect(session.store.rows.size).toBe(0);
   expect(await session.press('enter')).toContain('1 command of the list did not run');
   expect([...session.store.rows.values()].map(({ value }) => value)).toEqual(['1\n2', '2']);
+});
+
+it('edits compact JSON formatted, and stores it compact', async () => {
+  const session = await onKey('{"on":false,"id":12345678901234567890,"s":"\\u00e9, x"}');
+  expect(await session.press('e')).toContain('2   "on": false,');
+  await session.press('down', 'end', 'alt-left', 'alt-d', 'true', 'ctrl-s');
+  expect(stored(session)?.value).toBe('{"on":true,"id":12345678901234567890,"s":"\\u00e9, x"}');
+});
+
+it.each(['escape', 'ctrl-c'])('keeps a draft at %s, and shows its conflict each time', async (key) => {
+  const session = await onKey();
+  expect(await session.press('e', 'X', key, 'q')).toContain('discards 1 unsaved draft');
+  session.store.put({ key: 'setting', value: 'newer' });
+  expect(await session.press('n', 'e', 'enter')).toContain('CONFLICT');
+  expect(await session.press(key, ':', 'edit setting', 'enter', 'enter')).toMatch(/CONFLICT(.|\n)*\+ originalX/);
+  expect(await session.press('ctrl-x', 'e')).not.toContain('originalX');
+  expect(stored(session)?.value).toBe('newer');
 });

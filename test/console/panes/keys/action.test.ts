@@ -151,6 +151,12 @@ it('takes all matches of a search, except for one that is unmarked', async () =>
   expect(await stored()).toEqual({ 'a/1': 'one', b: 'three' });
 });
 
+it('does not carry the mark on all matches over to the next search', async () => {
+  const { session, stored } = await inKeys();
+  await session.press('/', 't', 'enter', 'a', '/', 'ctrl-u', 'one', 'enter', 'x', 'enter');
+  expect(await stored()).toEqual({ 'a/2': 'two', b: 'three' });
+});
+
 it('names the lease of a copy, and can leave it out', async () => {
   const { kv, session } = await inKeys();
   const { id } = await kv.grantLease(600_000);

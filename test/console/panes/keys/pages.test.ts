@@ -24,7 +24,7 @@ class Bench {
   readonly #effects: EffectRunner;
 
   constructor(count: number) {
-    for (let i = 0; i < count; i += 1) this.driver.kv.set(`key:${String(i).padStart(6, '0')}`, `v${i}`);
+    for (let i = 0; i < count; i += 1) this.driver.kv.set(`key-${String(i).padStart(6, '0')}`, `v${i}`);
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const env = {
       driver: this.driver,
@@ -97,9 +97,9 @@ describe('the list of keys', () => {
     for (let i = 0; i < 60; i += 1) await bench.press('page-down');
     expect(keyList.get(bench.state).rows.length).toBeLessThanOrEqual(400);
     const { cursor } = keyList.get(bench.state);
-    expect(bench.cursorKey).toBe(`key:${String(cursor).padStart(6, '0')}`);
+    expect(bench.cursorKey).toBe(`key-${String(cursor).padStart(6, '0')}`);
     for (let i = 0; i < 60; i += 1) await bench.press('page-up');
-    expect(bench.cursorKey).toBe('key:000000');
+    expect(bench.cursorKey).toBe('key-000000');
     expect(keyList.get(bench.state).first).toBe(0);
   });
 
@@ -124,19 +124,19 @@ describe('the list of keys', () => {
     const bench = new Bench(5_000);
     await bench.press('4', 'G');
     expect(keyList.get(bench.state).cursor).toBe(4_999);
-    expect(bench.cursorKey).toBe('key:004999');
+    expect(bench.cursorKey).toBe('key-004999');
     await bench.press('k', 'k');
-    expect(bench.cursorKey).toBe('key:004997');
+    expect(bench.cursorKey).toBe('key-004997');
     await bench.press('g');
-    expect(bench.cursorKey).toBe('key:000000');
+    expect(bench.cursorKey).toBe('key-000000');
   });
 
   it('filters by prefix', async () => {
     const bench = new Bench(1_000);
-    await bench.press('4', '/', 'key:00012', 'enter');
+    await bench.press('4', '/', 'key-00012', 'enter');
     expect(keyList.get(bench.state).total).toBe(10);
     await bench.press('G');
-    expect(bench.cursorKey).toBe('key:000129');
+    expect(bench.cursorKey).toBe('key-000129');
     await bench.press('escape');
     expect(keyList.get(bench.state).total).toBe(1_000);
   });
@@ -165,7 +165,7 @@ describe('the list of keys', () => {
     await bench.settle();
     expect(bench.asked).toBe(before + 1);
     expect(keyList.get(bench.state).total).toBe(51);
-    expect(bench.cursorKey).toBe('key:000002');
+    expect(bench.cursorKey).toBe('key-000002');
   });
 
   it('returns to a deleted key that is created again, unless the cursor was moved', async () => {
@@ -177,15 +177,29 @@ describe('the list of keys', () => {
       await bench.settle();
       return bench.cursorKey;
     };
-    const remove = () => bench.driver.kv.delete('key:000002');
-    const create = () => bench.driver.kv.set('key:000002', 'again');
+    const remove = () => bench.driver.kv.delete('key-000002');
+    const create = () => bench.driver.kv.set('key-000002', 'again');
     await bench.press('4', 'j', 'j');
-    expect(await change(remove)).toBe('key:000003');
-    expect(await change(() => {})).toBe('key:000003');
-    expect(await change(create)).toBe('key:000002');
+    expect(await change(remove)).toBe('key-000003');
+    expect(await change(() => {})).toBe('key-000003');
+    expect(await change(create)).toBe('key-000002');
     await change(remove);
     await bench.press('j');
-    expect(await change(create)).toBe('key:000004');
+    expect(await change(create)).toBe('key-000004');
+  });
+
+  it.each([
+    ['before', { end: 'key-000700' }, 'key-000999'],
+    ['in', { start: 'key-000300' }, 'key-000299'],
+  ])('counts again when keys %s the loaded rows are deleted', async (_, range, last) => {
+    const bench = new Bench(1_000);
+    await bench.press('4', 'G');
+    await bench.driver.kv.deleteRange(range);
+    const status = withNode(fakeClusterStatus(3), 'n1', {}, { revision: asRevision(1_001) });
+    bench.send({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, wall: FAKE_NOW, now: bench.state.now + 1_500 });
+    await bench.settle();
+    expect(keyList.get(bench.state)).toMatchObject({ total: 300, keyCount: 300, cursor: 299 });
+    expect(bench.cursorKey).toBe(last);
   });
 
   it('sends no request while another view is open', async () => {

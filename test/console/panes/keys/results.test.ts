@@ -15,7 +15,7 @@ it('finds words in names and values beyond the first page, shows why, and Esc en
   const session = await inKeys();
   expect(await session.press('/', 'ann@', 'enter')).toMatch(/1 match in 2,101 keys(.|\n)*zone\/(.|\n)*Oslo.*…ail":"ann@/);
   expect(await session.press('escape', 's', 'oslo', 'enter')).toContain('KEYS 1 of 1');
-  expect(await session.press('escape')).toContain('KEYS 1 of 2,101');
+  expect(await session.press('escape')).toContain('+ user: (2,100)');
 });
 
 it('says when there are more matches than it shows, and lists all keys of a prefix', async () => {
@@ -45,4 +45,10 @@ it('acts on all matches in a folder, even those that are not listed', async () =
   const session = new ConsoleSession();
   for (let i = 0; i < 1_001; i += 1) session.store.put({ key: `a/${i}`, value: 'v' });
   expect(await session.press('4', '/', 'v', 'enter', 'k', 'x')).toMatch(/DELETE 1,001 keys/);
+});
+
+it('offers to search the values when a pattern matches no name', async () => {
+  const session = await inKeys();
+  expect(await session.press('/', '*@example.org', 'enter')).toContain('matches only names');
+  expect(await session.press('enter')).toContain('1 match in 2,101 keys');
 });

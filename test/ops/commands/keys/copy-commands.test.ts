@@ -39,3 +39,11 @@ it('says how to finish a rename that was interrupted', async () => {
   expect((await runShellLine(line, { ...context, signal: new AbortController().signal })).exit).toBe(0);
   expect((await kv.range({ prefix: 'b/' })).count).toBe(70);
 });
+
+it('copies a key that is not text', async () => {
+  const { kv } = connect((serve) => serve());
+  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  await kv.put('a/\udcff', 'v');
+  await runShellLine('cp a/ b/ --prefix', context);
+  expect((await kv.get('b/\udcff')).kv?.value).toBe('v');
+});

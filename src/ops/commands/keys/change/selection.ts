@@ -1,6 +1,5 @@
 /** Reads the keys that a change applies to. */
 
-import { textToBytes } from '../../../../base/byte-text.ts';
 import { RpcError } from '../../../../base/errors.ts';
 import { LIMITS } from '../../../../base/limits.ts';
 import type { KvClient, ReadOptions } from '../../../../client/kv-client.ts';
@@ -25,10 +24,6 @@ export interface KeySelection {
 export const rangeOf = ({ name, isPrefix }: KeySelection): KeyRange => (isPrefix ? { prefix: name } : singleKeyRange(name));
 
 export const isCompacted = (error: unknown): boolean => error instanceof RpcError && error.kind === 'COMPACTED';
-
-/** A key of etcd may be any bytes, which its text form does not keep in order. */
-const compareBytes = (a: string, b: string): number =>
-  a.isWellFormed() && b.isWellFormed() ? compareKeys(a, b) : Buffer.compare(textToBytes(a), textToBytes(b));
 
 /** Calls `visit` once for each key, with the outermost selection that has it. Resolves with the revision of all these reads. */
 export async function visitSelection(
@@ -80,9 +75,9 @@ export async function readKeys(
       found.set(each.key, each);
     }
     const reached = page.kvs.at(-1)?.key ?? last;
-    return page.more ? read(names.filter((name) => compareBytes(name, reached) > 0)) : undefined;
+    return page.more ? read(names.filter((name) => compareKeys(name, reached) > 0)) : undefined;
   };
-  const sorted = [...wanted].sort(compareBytes);
+  const sorted = [...wanted].sort(compareKeys);
   for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) await read(sorted.slice(at, at + LIMITS.rangeRows));
   return found;
 }

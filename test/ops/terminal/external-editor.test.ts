@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { editInExternalEditor } from '../../../src/console/terminal/external-editor.ts';
+import { editInExternalEditor } from '../../../src/ops/terminal/external-editor.ts';
 
 /** An editor that is a shell script; the file is `$1`. */
 const edit = (text: string, script: string) =>

@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import type { EditorOutcome } from '../state/messages.ts';
+import type { EditorOutcome } from '../commands/keys/value-edit.ts';
 
 const NOT_FOUND = 127;
 /** An editor that returns sooner than a person could close it has probably opened a window and not waited for it. */
