@@ -4,7 +4,7 @@
  * would keep only the top level. This one is written at the end of a run, and so has every function that has run.
  */
 import type { Script } from 'node:vm';
-import type { NodeStartConfirmations } from '../store/node/node-parts.ts';
+import type { NodeStartConfirmations } from '../store/node/node-context.ts';
 
 const { readFileSync, renameSync, rmSync, statSync, writeFileSync } = process.getBuiltinModule('node:fs');
 const { join } = process.getBuiltinModule('node:path');

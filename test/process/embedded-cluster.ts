@@ -25,8 +25,8 @@ import { createClusterFolder, type StartClusterOptions } from '../../src/ops/clu
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../src/ops/terminal/open-local.ts';
 import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import type { NodeStartConfirmations } from '../../src/store/node/node-context.ts';
 import { createNodeLogger } from '../../src/store/node/node-log.ts';
-import type { NodeStartConfirmations } from '../../src/store/node/node-parts.ts';
 import { createRealHost } from '../../src/store/node/real-host.ts';
 import { type RunningNode, startNode } from '../../src/store/node/start-node.ts';
 import { shareBetweenTests, until } from './in-home.ts';

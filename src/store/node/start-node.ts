@@ -9,7 +9,8 @@ import { setDataAside } from './data/set-aside.ts';
 import type { RunHistory } from './health/run-history.ts';
 import type { NodeHost } from './host.ts';
 import type { LoadedNodeConfig } from './load-config.ts';
-import { NodeParts, type NodeStartOptions, type PartsOptions } from './node-parts.ts';
+import type { NodeStartOptions, PartsOptions } from './node-context.ts';
+import { NodeParts } from './node-parts.ts';
 import { createQuietLogger } from './quiet-log.ts';
 import { createRealHost } from './real-host.ts';
 

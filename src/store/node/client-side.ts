@@ -1,0 +1,179 @@
+import { InvariantViolation } from '../../base/assert.ts';
+import { createPublicRpcHandlers } from '../net/api/client-api.ts';
+import { Forwarder } from '../net/api/forwarder.ts';
+import { ReadPacer } from '../net/api/read-pacer.ts';
+import { WatchRegistry } from '../net/api/watch-registry.ts';
+import { NO_LIFE } from '../net/clients/client-name.ts';
+import { ClientTable } from '../net/clients/client-table.ts';
+import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
+import type { ClientIdentity } from '../net/handshake-authenticator.ts';
+import type { CallAdmission } from '../net/rpc/call-admission.ts';
+import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
+import { RpcSocket } from '../net/rpc/rpc-socket.ts';
+import { ServedSockets } from '../net/rpc/served-sockets.ts';
+import type { FrameSocket } from '../net/socket.ts';
+import type { MemberStatus } from '../replica/status.ts';
+import type { NodeCredentials } from './credentials.ts';
+import type { PublishedFaults } from './faults/published-faults.ts';
+import type { NodeListener } from './host.ts';
+import type { LoadedNodeConfig } from './load-config.ts';
+import type { NodeContext } from './node-context.ts';
+import type { PeerSide } from './peer-side.ts';
+import type { NodePublisher } from './publisher.ts';
+import { ReplicaService, type ReplicaServiceOptions } from './replica-service.ts';
+
+/**
+ * The half of a node that answers clients, over JSON-RPC and etcd's API, from the replica of the `PeerSide`. `NodeParts` passes
+ * each JSON-RPC connection to `serveClient`. etcd's API has a port of its own.
+ */
+export class ClientSide {
+  readonly handlers: ReadonlyMap<string, RpcHandler>;
+  readonly served: ServedSockets;
+  readonly #context: NodeContext;
+  readonly #peerSide: PeerSide;
+  readonly #clients: ClientTable;
+  readonly #forwarder: Forwarder;
+  /** The parts that both protocols share. */
+  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
+    readonly admin: ReplicaService;
+    readonly watches: WatchRegistry;
+  };
+  #etcd: EtcdPort | null = null;
+
+  constructor(
+    context: NodeContext,
+    peerSide: PeerSide,
+    parts: ReplicaServiceOptions & { readonly status: () => MemberStatus },
+    publisher: NodePublisher,
+    faults: PublishedFaults,
+  ) {
+    const { host, opened } = context;
+    const { config } = context.loaded;
+    const { clock } = host;
+    this.#context = context;
+    this.#peerSide = peerSide;
+    this.#forwarder = this.#createForwarder();
+    const hasLease = (lease: string): boolean => this.#peerSide.replica.machine.leaseIds.find(lease) !== null;
+    this.#clients = new ClientTable(opened.faults.clients, hasLease, clock);
+    const { writerOf } = this.#clients;
+    const service = new ReplicaService({ ...parts, writerOf, probe: host.probe?.calls }, publisher, faults);
+    const watches = new WatchRegistry(service, clock, context.limits.watches);
+    const shared = {
+      pace: new ReadPacer(clock, () => this.#peerSide.replica.machine.isBusy).run,
+      watches,
+      forwarder: this.#forwarder,
+    };
+    this.#api = { self: context.id, clusterId: config.clusterId, service, admin: service, ...shared };
+    this.handlers = this.#createHandlers();
+    this.served = new ServedSockets(clock, () => Math.max(0, ...this.#peerSide.peers.links().map(({ rttMs }) => rttMs ?? 0)));
+  }
+
+  /** Null unless the node serves etcd's API. */
+  get etcd(): EtcdPort | null {
+    return this.#etcd;
+  }
+
+  serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmission): void {
+    const { life, name, role } = identity;
+    const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
+    // Faults are healed with the admin token, so they never affect it here.
+    const link = isInternal ? undefined : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
+    const served = new RpcSocket(socket, {
+      clock: this.#context.host.clock,
+      role,
+      link,
+      callerName: name,
+      handlers: this.#peerSide.guard.life.guard(this.handlers, life),
+      admission,
+      pollMs: this.#context.limits.connections.pollMs,
+      log: this.#context.wireLog,
+      onBug: this.#onBug,
+    });
+    this.served.add(served, isInternal);
+    if (life === NO_LIFE) this.#peerSide.guard.life.greet(served);
+  }
+
+  async openEtcdPort(
+    { port, url, noLogin = false }: NonNullable<LoadedNodeConfig['config']['etcdApi']>,
+    { authenticator }: NodeListener,
+    shared: Pick<EtcdPortOptions, 'admission' | 'pages'>,
+  ): Promise<void> {
+    const { loaded, limits, metrics, wireLog } = this.#context;
+    const { config, configuredMembers = config.members, etcdTls: tls = loaded.tls } = loaded;
+    const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.#context.id)?.url ?? '');
+    const { EtcdPort } = await import('../net/etcd-api/port.ts');
+    const etcd = new EtcdPort({
+      ...this.#api,
+      host: config.listen.host,
+      port,
+      tls,
+      needsLogin: !noLogin,
+      authenticator,
+      clients: this.#clients,
+      ...shared,
+      url: url ?? `${tls === null ? 'http' : 'https'}://${hostname}:${port}`,
+      connections: limits.connections,
+      maxStreams: limits.connections.limit.limit + limits.watches.limit,
+      term: () => this.#peerSide.replica.term,
+      measure: metrics.measureCall,
+      log: wireLog,
+      onBug: this.#onBug,
+    });
+    await etcd.listen();
+    this.#etcd = etcd;
+  }
+
+  stop(): void {
+    this.#clients.stop();
+    this.#forwarder.close();
+  }
+
+  /** An unexpected error in a handler affects only its own call, but a violated invariant stops the node. */
+  readonly #onBug = (error: unknown): void => {
+    this.#context.host.probe?.onBug(error);
+    if (error instanceof InvariantViolation) this.#context.hooks.onFatal(error);
+  };
+
+  #createHandlers(): ReadonlyMap<string, RpcHandler> {
+    const { loaded, limits, metrics, host, trace } = this.#context;
+    const { hostNames } = loaded.config;
+    const credentials = (): NodeCredentials['fingerprints'] => this.#context.credentials.fingerprints;
+    const { pollMs } = limits.connections;
+    const listClients = (): ReturnType<ClientTable['list']> => this.#clients.list(this.#api.watches.countByClient());
+    return metrics.measure(
+      createPublicRpcHandlers({
+        ...this.#api,
+        clock: host.clock,
+        credentials,
+        heldCalls: this.#clients.heldCalls,
+        hostNames,
+        listClients,
+        pollMs,
+        trace,
+        trustDisk: () => this.#peerSide.guard.trust(),
+      }),
+    );
+  }
+
+  #createForwarder(): Forwarder {
+    const { credentials, id, opened, wireLog, host } = this.#context;
+    return new Forwarder(
+      {
+        self: id,
+        get token() {
+          return credentials.current.tokens.client;
+        },
+        get peerToken() {
+          return credentials.current.tokens.peer;
+        },
+        get tls() {
+          const { tls } = credentials.current;
+          return tls && { ca: tls.ca };
+        },
+        fate: (from, to) => opened.faults.links.fate(from, to),
+        log: wireLog,
+      },
+      host,
+    );
+  }
+}

@@ -1,0 +1,299 @@
+import { asMillis, asNodeId, type NodeId } from '../../base/brand.ts';
+import { sleep } from '../../base/clock.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type { RandomSource } from '../../base/random.ts';
+import { FaultyTransport } from '../fault/faulty-transport.ts';
+import { historyLimitsFor } from '../kv/history.ts';
+import type { AuthenticatedCaller } from '../net/handshake-authenticator.ts';
+import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
+import { PeerTransport } from '../net/peers/peer-transport.ts';
+import type { FrameSocket } from '../net/socket.ts';
+import type { RaftEvent, RaftMessage } from '../raft/messages.ts';
+import type { GrowthGuard } from '../replica/growth-guard.ts';
+import type { ReplicaOptions } from '../replica/options.ts';
+import type { RecoveredNodeState } from '../replica/ports.ts';
+import { Replica } from '../replica/replica.ts';
+import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snapshotter.ts';
+import { describeStateDivergence } from '../replica/state-comparison.ts';
+import type { DropReason } from '../replica/trace.ts';
+import { StorageError } from '../storage/storage-error.ts';
+import { AddressKeeper } from './address-keeper.ts';
+import { createGrowthGuard } from './capacity.ts';
+import { initialMembership } from './config.ts';
+import { readDivergenceFile } from './data/divergence-file.ts';
+import { encodeFeatures, readFeatures } from './data/features-file.ts';
+import { hasFirstStartMark } from './data/first-start-mark.ts';
+import { isNodeStateEmpty } from './data/recovered-state.ts';
+import { DiskGuard } from './disk-guard.ts';
+import type { MemoryMonitor, NodeHost, NodeListener } from './host.ts';
+import type { NodeContext } from './node-context.ts';
+import { PeerMembership } from './peer-membership.ts';
+import { createRaftTransport } from './raft-transport.ts';
+import { ReplicaReporter } from './replica-reporter.ts';
+
+/** The length of the random number that identifies one start of the node. */
+const INCARNATION_BYTES = 6;
+
+/** How long a node with a failed disk looks for lost files before it exits. */
+const LAST_CHECK_MS = 1_000;
+
+interface PeerSideCallbacks {
+  /** Returns the node's port; null until it is open. */
+  readonly server: () => NodeListener | null;
+  /** Called when the store has a new revision, or the guard has changed whether the node serves. */
+  readonly onChange: () => void;
+  readonly onEvent: (event: RaftEvent) => void;
+}
+
+type PeerServerOptions = ReturnType<PeerMembership['serverOptions']> &
+  Pick<Parameters<NodeHost['listen']>[0], 'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'leases' | 'memberUrl'>;
+
+/**
+ * The half of a node that makes it a member: the replica, its links to the peers, and the guard of its disk. It knows nothing of
+ * clients. `NodeParts` opens the port with `serverOptions`, then calls `start`, and passes each connection of a peer to `accept`.
+ */
+export class PeerSide {
+  readonly replica: Replica;
+  readonly guard: DiskGuard;
+  readonly peers: PeerTransport;
+  readonly faultyTransport: FaultyTransport;
+  readonly membership: PeerMembership;
+  readonly growth: GrowthGuard;
+  readonly reporter: ReplicaReporter;
+  readonly #context: NodeContext;
+  readonly #callbacks: PeerSideCallbacks;
+  /** Whether the disk is empty, and an operator has confirmed that the cluster is new. */
+  readonly #isFirstStart: boolean;
+  readonly #transport: HeartbeatRepeater;
+  readonly #addresses: AddressKeeper;
+  #hasCampaigned = false;
+
+  constructor(context: NodeContext, recovered: RecoveredNodeState, memory: MemoryMonitor, callbacks: PeerSideCallbacks) {
+    const { host, loaded, opened, log, hooks } = context;
+    const { config } = loaded;
+    const { clock } = host;
+    const random = host.createRandom();
+    this.#context = context;
+    this.#callbacks = callbacks;
+    this.reporter = new ReplicaReporter({
+      id: context.id,
+      dataDir: loaded.dataDir,
+      opened,
+      log,
+      metrics: context.metrics,
+    });
+    const isConfirmed = hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
+    this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
+    this.guard = this.#createGuard(recovered);
+    this.peers = this.#createPeers(random);
+    const transport = new FaultyTransport(this.peers, opened.faults.links, clock);
+    transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
+    this.faultyTransport = transport;
+    this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.replica });
+    this.membership = new PeerMembership(host, loaded, this.peers, log);
+    this.growth = createGrowthGuard(config, memory, log, clock);
+    this.replica = this.#createReplica(random, recovered);
+    this.#addresses = new AddressKeeper(this.replica, opened.faults.clock);
+  }
+
+  /** What the node's port needs to admit peers. */
+  serverOptions(): PeerServerOptions {
+    const { config } = this.#context.loaded;
+    return {
+      ...this.membership.serverOptions(this.replica.members.addresses),
+      memberList: () => this.replica.memberList,
+      decidesAlone: () => this.replica.peerView.decidesAlone,
+      onPeerMembers: (peer, list) => this.replica.onPeerMembers(peer, list),
+      judgeDisk: (peer, route) => this.guard.judge(peer, route),
+      leases: config.leaseReads === true,
+      memberUrl: (member) => this.#memberUrl(member),
+    };
+  }
+
+  accept(socket: FrameSocket, identity: Extract<AuthenticatedCaller, { role: 'peer' }>): void {
+    this.peers.accept(identity.node, socket, identity.route);
+    if (identity.route.claim !== null) this.#context.health?.links.noteProcess(identity.node, identity.route.claim.process);
+  }
+
+  start(): void {
+    this.peers.start();
+    this.#transport.start(this.#context.host.onClientWork);
+  }
+
+  /** Ends all work of the member. Its connections stay open until `peers` is closed. */
+  stop(): void {
+    this.#transport.stop();
+    this.faultyTransport.close();
+    this.guard.stop();
+    this.#addresses.stop();
+    this.replica.stop();
+  }
+
+  /** Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of its own term. */
+  reportServing(): void {
+    const { onServing = null } = this.#context.hooks;
+    const { role, term } = this.replica.coreStatus();
+    if (onServing === null || this.#callbacks.server() === null || role !== 'leader') return;
+    const deadline = asMillis(this.#context.opened.faults.clock.now() + LIMITS.requestDeadlineMs);
+    this.replica.read(deadline, ({ ok }) => {
+      if (ok) onServing(term);
+    });
+  }
+
+  /** During a move, the recorded address is not yet the one at which the member listens. */
+  #memberUrl(member: NodeId): string | null {
+    const recorded = this.replica.members.addresses.get(member);
+    return recorded === undefined ? null : (this.peers.urlOf(member) ?? recorded);
+  }
+
+  #createGuard({ offset, entries }: RecoveredNodeState): DiskGuard {
+    const { host, loaded, opened, log, hooks } = this.#context;
+    return new DiskGuard({
+      host,
+      loaded,
+      opened,
+      log,
+      isFirstStart: this.#isFirstStart,
+      lastIndex: offset.index + entries.length,
+      replica: () => this.replica,
+      transport: () => this.peers,
+      onChange: this.#callbacks.onChange,
+      onRefill: hooks.onRefill,
+    });
+  }
+
+  #createPeers(random: RandomSource): PeerTransport {
+    const { loaded, credentials, host, wireLog, opened, metrics, health } = this.#context;
+    const { config, configuredMembers = config.members } = loaded;
+    const configuredUrl = (node: string): string | undefined => configuredMembers.find(({ id }) => id === node)?.url;
+    return new PeerTransport({
+      host,
+      self: this.#context.id,
+      clusterId: config.clusterId,
+      leases: config.leaseReads === true,
+      get token() {
+        return credentials.current.tokens.peer;
+      },
+      peers: config.members
+        .filter(({ id }) => id !== config.id)
+        .map(({ id, url }) => ({ id: asNodeId(id), url: configuredUrl(id) ?? url })),
+      ownUrls: () => {
+        const recorded = this.replica.members.recordedUrl(this.#context.id);
+        return recorded === undefined ? [] : [configuredUrl(this.#context.id) ?? recorded, recorded];
+      },
+      onLocated: (node, url) => this.#addresses.located(node, url),
+      get tls() {
+        return credentials.current.tls;
+      },
+      disks: this.guard,
+      random: random.fork('peers'),
+      log: wireLog,
+      onMessage: (message) => this.replica.receive(message),
+      onPeerSending: (peer) => {
+        this.replica.peerSending(peer);
+        this.#transport.repeatReply(peer);
+      },
+      onDrop: (message) => this.#onDrop(message, 'no-connection'),
+      memberList: () => this.replica.memberList,
+      onPeerMembers: (peer, list) => this.replica.onPeerMembers(peer, list),
+      onPeerOpen: (peer) => this.replica.peerOpened(peer),
+      onReached: (peers) => this.#beginCluster(peers),
+      onPeerClosed: (peer) => this.replica.peerClosed(peer),
+      isCut: (peer) => opened.faults.links.isCut(peer),
+      onRoundTrip: (peer, ms) => {
+        metrics.loaded?.observeRoundTrip(peer, ms);
+        health?.links.noteRoundTrip(peer, ms);
+      },
+      isOutOfFiles: () => this.#context.process.isOutOfFiles,
+      onDialFailed: (peer, url, failure) => {
+        metrics.loaded?.countPeerFailure(peer);
+        health?.links.noteFailure(peer, url, failure);
+      },
+    });
+  }
+
+  /** Lets the first member of a new cluster campaign as soon as it is connected to a majority. */
+  #beginCluster(reached: number): void {
+    const { loaded, hooks, id } = this.#context;
+    const { members } = loaded.config;
+    if (
+      this.#hasCampaigned ||
+      hooks.isNewCluster !== true ||
+      hooks.campaignsAtOnce === false ||
+      members[0]?.id !== id ||
+      1 + reached <= members.length / 2
+    )
+      return;
+    this.#hasCampaigned = true;
+    this.replica.campaign();
+  }
+
+  #onDrop(message: RaftMessage, reason: DropReason): void {
+    this.#context.trace.tracer.dropped(message, reason);
+    this.#context.host.probe?.onDrop(message, reason);
+  }
+
+  #createReplica(random: RandomSource, recovered: RecoveredNodeState): Replica {
+    const { loaded, host, log, opened, trace } = this.#context;
+    const { config } = loaded;
+    const { files, probe, randomHex } = host;
+    const divergence = readDivergenceFile(files, loaded.dataDir);
+    if (divergence !== null) log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
+    const { electionMs = LIMITS.electionMs, historyChanges = config.etcdApi && LIMITS.etcdHistoryChanges } = config;
+    const voters = config.members.map(({ id }) => asNodeId(id));
+    const options: ReplicaOptions = {
+      id: this.#context.id,
+      configuration: initialMembership(config),
+      version: host.version,
+      recovered,
+      clock: opened.faults.clock,
+      random: random.fork('raft'),
+      logStore: opened.logStore,
+      snapshots: opened.snapshots,
+      snapshotPolicy:
+        config.snapshotEntries === undefined
+          ? staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length)
+          : frequentSnapshotPolicy(config.snapshotEntries),
+      ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
+      refusesGrowth: (dataBytes) => this.growth.refuses(dataBytes),
+      transport: this.#transport,
+      tracer: trace.tracer,
+      incarnation: Number.parseInt(randomHex(INCARNATION_BYTES), 16),
+      isNewCluster: this.#isFirstStart,
+      heartbeatMs: config.heartbeatMs ?? LIMITS.heartbeatMs,
+      electionMs,
+      ...(config.leaseReads === true ? { leaseMs: electionMs * LIMITS.leaseShare } : {}),
+      divergence,
+      knownFeatures: readFeatures(files, loaded.dataDir),
+      onFeatures: (known) => opened.features.set(encodeFeatures(known)),
+      onMembers: (members, isCommitted) => this.membership.follow(members, isCommitted, this.#callbacks.server()),
+      onDivergence: (divergence) => this.reporter.onDivergence(divergence),
+      onChange: this.#callbacks.onChange,
+      onEvent: (event) => {
+        this.#callbacks.onEvent(event);
+        this.reporter.onEvent(event);
+        if (event.type === 'role' && event.role === 'leader') this.reportServing();
+      },
+      onSnapshotError: (error) => this.reporter.onSnapshotFailed(error),
+      onHistoryLost: (error) => this.reporter.onHistoryLost(error),
+      halted: opened.ownDisk.halt,
+      onCommit: () => this.guard.committed(),
+      onHalt: (halt) => this.guard.halted(halt),
+      onFatal: (error) => void this.#onReplicaFailed(error),
+    };
+    return new Replica(probe?.adjustReplica(options) ?? options);
+  }
+
+  /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */
+  async #onReplicaFailed(error: Error): Promise<void> {
+    if (error instanceof StorageError) {
+      // The first check may have begun before the files were removed.
+      await Promise.race([
+        this.guard.checkFiles().then(() => this.guard.checkFiles()),
+        sleep(this.#context.host.clock, LAST_CHECK_MS),
+      ]);
+      if (this.guard.hasHaltedForGood) return;
+    }
+    this.#context.hooks.onFatal(error);
+  }
+}
