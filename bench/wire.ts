@@ -14,7 +14,7 @@ import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
 import type { AppliedCommandReply, NodeAdminService, NodeKvService } from '../src/store/net/api/service.ts';
 import { RpcSocket } from '../src/store/net/rpc/rpc-socket.ts';
 import { startWebSocketServer } from '../src/store/net/server.ts';
-import { systemClock } from '../src/store/node/real-clock.ts';
+import { systemClock } from '../src/store/node/process/real-clock.ts';
 import type { AppendRequest } from '../src/store/raft/messages.ts';
 import type { LogEntry } from '../src/store/raft/stored-state.ts';
 import { parseRpcParams } from '../src/store/wire/check.ts';

@@ -67,9 +67,9 @@ const WITH_IO = [
 const OUTSIDE_THE_SIMULATOR = new RegExp(
   [
     'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts)',
-    'node/(?:real-|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
-    'node/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
-    'node/(?:lazy-metrics|load-config|main|node-log|ready-descriptor|secret-file)\\.ts',
+    'node/(?:process/real-|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
+    'node/process/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
+    'node/(?:main|config/load-config|config/secret-file|log/node-log|process/ready-descriptor|report/lazy-metrics)\\.ts',
   ].join('|'),
 );
 /** A file is split by idea, not by length. This bound only catches one that has several. */
@@ -81,7 +81,7 @@ const NOT_NAMED_AFTER_THEIR_CLASS = [
   'cli/client-library.ts',
   'lab/sim/faults/differences.ts',
   'store/kv/snapshot-records.ts',
-  'store/node/members-file.ts',
+  'store/node/config/members-file.ts',
   'store/raft/invariants/invariant-list.ts',
   'store/raft/member-list.ts',
   'store/storage/hard-state.ts',
@@ -308,6 +308,11 @@ describe('the source', () => {
           : [],
       ),
     ).toEqual([]);
+  });
+
+  it('has folders in store/node that know the host, and nothing else of the assembly above them', () => {
+    const isAssembly = (path: string): boolean => dirname(path) === 'store/node' && basename(path) !== 'host.ts';
+    expect(offences((file) => (/^store\/node\/.+\//.test(file.path) ? importedFiles(file).filter(isAssembly) : []))).toEqual([]);
   });
 
   it('has the test of src/a/b.ts at test/a/b.test.ts', () => {

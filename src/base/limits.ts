@@ -80,7 +80,7 @@ export const LIMITS = {
    */
   looseChanges: 128,
   historyRows: 1_000,
-  /** A node with little memory still serves this many watches (store/node/capacity.ts). */
+  /** A node with little memory still serves this many watches (store/node/process/capacity.ts). */
   minWatches: 4_096,
   watchesPerConnection: 1_024,
   watchEvents: 256,
@@ -208,7 +208,7 @@ export const LIMITS = {
    */
   maxCallWaitMs: 100,
   refusalShare: 1 / 3,
-  /** A node with little memory still serves this many connections (store/node/capacity.ts). */
+  /** A node with little memory still serves this many connections (store/node/process/capacity.ts). */
   minConnections: 512,
   /** Places beyond the limit of connections: for admins, and for sockets that have not logged in yet. */
   adminConnections: 32,

@@ -1,4 +1,4 @@
-/** Keeps a client with one life of its cluster, so that it does not take an empty store for its data (store/node/cluster-life.ts). */
+/** Keeps a client with one life of its cluster, so that it does not take an empty store for its data (store/node/guard/cluster-life.ts). */
 import { LIFE_HEADER, NO_LIFE } from '../store/net/clients/client-name.ts';
 import { parseNotificationParams } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';

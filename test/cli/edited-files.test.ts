@@ -7,7 +7,7 @@ import { parseMachineAddresses } from '../../src/ops/cluster/files/machine-addre
 import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { readPrivateFile } from '../../src/ops/cluster/files/private-files.ts';
 import { readUserSettings, userConfigDir, userSettingsPath } from '../../src/ops/terminal/settings-file.ts';
-import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import { fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 

@@ -1,6 +1,6 @@
 /** The generated part of docs/reference/node-json.md. */
 import { z } from 'zod';
-import { NodeConfig } from '../../src/store/node/config.ts';
+import { NodeConfig } from '../../src/store/node/config/config.ts';
 import { code, table } from './markdown.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
@@ -27,7 +27,8 @@ function rowsOf({ properties = {}, required = [] }: Schema, prefix: string): str
   return Object.entries(properties).flatMap(([key, value]) => {
     const schema = schemaOf(value);
     const name = prefix + key;
-    if (schema.description === undefined) throw new Error(`${name} of node.json needs a .describe() in store/node/config.ts`);
+    if (schema.description === undefined)
+      throw new Error(`${name} of node.json needs a .describe() in store/node/config/config.ts`);
     return [
       [code(name), typeOf(schema), required.includes(key) ? 'yes' : 'no', schema.description],
       ...rowsOf(schema, `${name}.`),

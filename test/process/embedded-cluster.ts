@@ -24,10 +24,10 @@ import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
 import { createClusterFolder, type StartClusterOptions } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../src/ops/terminal/open-local.ts';
-import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
+import { createNodeLogger } from '../../src/store/node/log/node-log.ts';
 import type { NodeStartConfirmations } from '../../src/store/node/node-context.ts';
-import { createNodeLogger } from '../../src/store/node/node-log.ts';
-import { createRealHost } from '../../src/store/node/real-host.ts';
+import { createRealHost } from '../../src/store/node/process/real-host.ts';
 import { type RunningNode, startNode } from '../../src/store/node/start-node.ts';
 import { shareBetweenTests, until } from './in-home.ts';
 

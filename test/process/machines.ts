@@ -12,7 +12,7 @@ import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
 import { listVoters } from '../../src/ops/explain/connectivity.ts';
-import { parseFirstAccessToken } from '../../src/store/node/access-tokens.ts';
+import { parseFirstAccessToken } from '../../src/store/node/config/access-tokens.ts';
 import type { RunningNode } from '../../src/store/node/start-node.ts';
 import { startEmbeddedNode } from './embedded-cluster.ts';
 import { until } from './in-home.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { findFreePorts, reservePorts } from '../../src/ops/cluster/files/ports.ts';
-import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../src/store/node/start-node.ts';
 import { runCommand } from './run-command.ts';
 

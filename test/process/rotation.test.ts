@@ -12,8 +12,8 @@ import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
 import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
-import { CredentialWatch } from '../../src/store/node/credential-watch.ts';
-import { loadNodeConfig } from '../../src/store/node/load-config.ts';
+import { CredentialWatch } from '../../src/store/node/config/credential-watch.ts';
+import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import { startEmbeddedNode } from './embedded-cluster.ts';
 import { freshHome, until } from './in-home.ts';
 

@@ -1,7 +1,7 @@
 /** Hand-driven cores with links that can be held, disks that can hang and processes that can stand still. */
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
-import { initialMembership } from '../../src/store/node/config.ts';
+import { initialMembership } from '../../src/store/node/config/config.ts';
 import { decodeConfiguration, MembershipHistory } from '../../src/store/raft/log/membership-history.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';

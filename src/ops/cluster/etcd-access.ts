@@ -2,8 +2,8 @@
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
-import { NodeConfig } from '../../store/node/config.ts';
-import { belongTogether } from '../../store/node/load-config.ts';
+import { NodeConfig } from '../../store/node/config/config.ts';
+import { belongTogether } from '../../store/node/config/load-config.ts';
 import { type CertificateWithKey, isSignedBy, issueClientCertificate } from './files/certificates.ts';
 import { etcdApiFolder } from './files/etcd-api.ts';
 import { parseJsonFileTextOrNull } from './files/file-schemas.ts';

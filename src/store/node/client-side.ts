@@ -13,14 +13,14 @@ import { RpcSocket } from '../net/rpc/rpc-socket.ts';
 import { ServedSockets } from '../net/rpc/served-sockets.ts';
 import type { FrameSocket } from '../net/socket.ts';
 import type { MemberStatus } from '../replica/status.ts';
-import type { NodeCredentials } from './credentials.ts';
+import type { NodeCredentials } from './config/credentials.ts';
+import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { PublishedFaults } from './faults/published-faults.ts';
 import type { NodeListener } from './host.ts';
-import type { LoadedNodeConfig } from './load-config.ts';
 import type { NodeContext } from './node-context.ts';
 import type { PeerSide } from './peer-side.ts';
-import type { NodePublisher } from './publisher.ts';
 import { ReplicaService, type ReplicaServiceOptions } from './replica-service.ts';
+import type { NodePublisher } from './report/publisher.ts';
 
 /**
  * The half of a node that answers clients, over JSON-RPC and etcd's API, from the replica of the `PeerSide`. `NodeParts` passes

@@ -22,14 +22,14 @@ import type { MemberStatus } from '../replica/status.ts';
 import type { DropReason } from '../replica/trace.ts';
 import type { Disk } from '../storage/disk.ts';
 import type { RaftLogStoreOptions } from '../storage/open-log-store.ts';
-import type { Resources } from './capacity.ts';
-import type { NodeConfig } from './config.ts';
+import type { NodeConfig } from './config/config.ts';
+import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { FileReader } from './data/file-reader.ts';
 import type { NodeFaultInjector } from './faults/fault-injector.ts';
 import type { HealthMonitor, HealthMonitorOptions } from './health/health-monitor.ts';
-import type { LoadedNodeConfig } from './load-config.ts';
-import type { MemoryLimitMonitor } from './memory-limit-monitor.ts';
-import type { NodeLogger } from './node-log.ts';
+import type { NodeLogger } from './log/node-log.ts';
+import type { Resources } from './process/capacity.ts';
+import type { MemoryLimitMonitor } from './process/memory-limit-monitor.ts';
 import type { TraceClock } from './trace/trace-publisher.ts';
 
 export interface NodeHost extends PeerHost {

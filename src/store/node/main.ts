@@ -1,14 +1,14 @@
 import { InvariantViolation } from '../../base/assert.ts';
 import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
-import { CredentialWatch } from './credential-watch.ts';
+import { CredentialWatch } from './config/credential-watch.ts';
+import { loadNodeConfig, NodeConfigError } from './config/load-config.ts';
 import { RunHistory } from './health/run-history.ts';
-import { loadNodeConfig, NodeConfigError } from './load-config.ts';
+import { createNodeLogger, ignoreStreamErrors } from './log/node-log.ts';
 import type { NodeStartConfirmations } from './node-context.ts';
-import { createNodeLogger, ignoreStreamErrors } from './node-log.ts';
-import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './ready-descriptor.ts';
+import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './process/ready-descriptor.ts';
+import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
-import { notifySystemd } from './systemd.ts';
 
 /** Exit codes of a node process, after sysexits.h. The command `start` describes them as text. */
 const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;

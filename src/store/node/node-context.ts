@@ -1,14 +1,14 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
 import type { MemberStatus } from '../replica/status.ts';
-import { type ClientLimits, createClientLimits } from './capacity.ts';
-import { NodeCredentials } from './credentials.ts';
+import { NodeCredentials } from './config/credentials.ts';
+import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
 import type { HealthMonitor } from './health/health-monitor.ts';
 import type { NodeHost, ProcessMonitor } from './host.ts';
-import { LazyMetrics } from './lazy-metrics.ts';
-import type { LoadedNodeConfig } from './load-config.ts';
-import type { NodeLogger } from './node-log.ts';
+import type { NodeLogger } from './log/node-log.ts';
+import { type ClientLimits, createClientLimits } from './process/capacity.ts';
+import { LazyMetrics } from './report/lazy-metrics.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
 
 /** What an operator has confirmed for this start of the node. Default: nothing. */

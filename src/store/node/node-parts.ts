@@ -6,19 +6,19 @@ import { LIMITS } from '../../base/limits.ts';
 import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../net/rpc/call-admission.ts';
 import type { MemberStatus } from '../replica/status.ts';
 import { ClientSide } from './client-side.ts';
-import { clusterSettingsOf } from './config.ts';
+import { clusterSettingsOf } from './config/config.ts';
+import type { LoadedNodeConfig } from './config/load-config.ts';
 import { closeNodeStorage, type RecoveredNodeStorage } from './data/open-disk.ts';
 import { PublishedFaults } from './faults/published-faults.ts';
 import type { ClaimedFolder, MemoryMonitor, NodeHost, NodeListener } from './host.ts';
-import type { LoadedNodeConfig } from './load-config.ts';
+import type { NodeLogger } from './log/node-log.ts';
 import { createNodeContext, type NodeContext, type PartsOptions } from './node-context.ts';
-import type { NodeLogger } from './node-log.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { PeerSide } from './peer-side.ts';
-import { NodePublisher } from './publisher.ts';
-import { MAX_ERROR_LENGTH } from './replica-reporter.ts';
 import { collectMemberStatus, type NodeFailures, type ReplicaServiceOptions } from './replica-service.ts';
-import { createNodeHttpStatusPages } from './status-pages.ts';
+import { NodePublisher } from './report/publisher.ts';
+import { MAX_ERROR_LENGTH } from './report/replica-reporter.ts';
+import { createNodeHttpStatusPages } from './report/status-pages.ts';
 
 export class NodeParts {
   readonly id: NodeId;

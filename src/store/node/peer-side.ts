@@ -17,19 +17,19 @@ import { frequentSnapshotPolicy, staggeredSnapshotPolicy } from '../replica/snap
 import { describeStateDivergence } from '../replica/state-comparison.ts';
 import type { DropReason } from '../replica/trace.ts';
 import { StorageError } from '../storage/storage-error.ts';
-import { AddressKeeper } from './address-keeper.ts';
-import { createGrowthGuard } from './capacity.ts';
-import { initialMembership } from './config.ts';
+import { initialMembership } from './config/config.ts';
 import { readDivergenceFile } from './data/divergence-file.ts';
 import { encodeFeatures, readFeatures } from './data/features-file.ts';
 import { hasFirstStartMark } from './data/first-start-mark.ts';
 import { isNodeStateEmpty } from './data/recovered-state.ts';
-import { DiskGuard } from './disk-guard.ts';
+import { DiskGuard } from './guard/disk-guard.ts';
 import type { MemoryMonitor, NodeHost, NodeListener } from './host.ts';
 import type { NodeContext } from './node-context.ts';
-import { PeerMembership } from './peer-membership.ts';
-import { createRaftTransport } from './raft-transport.ts';
-import { ReplicaReporter } from './replica-reporter.ts';
+import { AddressKeeper } from './peers/address-keeper.ts';
+import { PeerMembership } from './peers/peer-membership.ts';
+import { createRaftTransport } from './peers/raft-transport.ts';
+import { createGrowthGuard } from './process/capacity.ts';
+import { ReplicaReporter } from './report/replica-reporter.ts';
 
 /** The length of the random number that identifies one start of the node. */
 const INCARNATION_BYTES = 6;

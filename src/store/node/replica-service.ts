@@ -31,16 +31,11 @@ import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic, PeerConnectionStatus } from '../replica/status.ts';
+import type { NodeFaultController } from './faults/published-faults.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
-import type { NodePublisher } from './publisher.ts';
+import type { NodePublisher } from './report/publisher.ts';
 
 const MIN_REPORTED_WAIT_MS = 1_000;
-
-/** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
-export interface NodeFaultController {
-  set(plan: ActiveFaultRules): void;
-  stall(ms: number): void;
-}
 
 /** Failures that the node survives, and reports until the next attempt succeeds. */
 export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'>;

@@ -2,27 +2,24 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
+import type { CredentialTarget } from './config/credential-watch.ts';
+import type { LoadedNodeConfig } from './config/load-config.ts';
 import { writeFirstStartMark } from './data/first-start-mark.ts';
 import { closeNodeStorage, openNodeStorage } from './data/open-disk.ts';
 import { logDamageFoundInStorage, refuseNewClusterWithData } from './data/recovered-state.ts';
 import { setDataAside } from './data/set-aside.ts';
 import type { RunHistory } from './health/run-history.ts';
 import type { NodeHost } from './host.ts';
-import type { LoadedNodeConfig } from './load-config.ts';
+import { createQuietLogger } from './log/quiet-log.ts';
 import type { NodeStartOptions, PartsOptions } from './node-context.ts';
 import { NodeParts } from './node-parts.ts';
-import { createQuietLogger } from './quiet-log.ts';
-import { createRealHost } from './real-host.ts';
+import { createRealHost } from './process/real-host.ts';
 
-export interface RunningNode {
+export interface RunningNode extends CredentialTarget {
   readonly id: NodeId;
   readonly port: number;
-  /** Uses new access tokens and TLS certificates from now on, and ignores other changes. Throws for a foreign authority. */
-  replaceCredentials(loaded: LoadedNodeConfig): void;
   /** Applies the faults of the plan file, if the node has one. */
   readFaultPlan(): void;
-  /** Reports in the node's status that the credentials could not be read again. */
-  noteReloadFailure(error: Error): void;
   /** Hands over the leadership, announces the stop, and waits a bounded time for the calls in flight. Call `stop` next. */
   drain(): Promise<void>;
   /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */

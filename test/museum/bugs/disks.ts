@@ -5,9 +5,9 @@ const LOSES_A_WRITE = /holds everything committed|holds what is committed|all co
 
 /** The verdict on a disk ends like the one on a second process. */
 const VERDICT_EXPIRES: Bug['edits'] = [
-  { file: 'store/node/disk-guard.ts', find: 'if (isOutdated && !this.#overruled.has(peer))', replace: 'if (false)' },
+  { file: 'store/node/guard/disk-guard.ts', find: 'if (isOutdated && !this.#overruled.has(peer))', replace: 'if (false)' },
   {
-    file: 'store/node/disk-guard.ts',
+    file: 'store/node/guard/disk-guard.ts',
     find: "isSecondCopy ? { cause: 'second-copy',",
     replace: 'isSecondCopy || isOutdated ? { cause: refusal.cause,',
   },
@@ -21,7 +21,7 @@ export const DISK_BUGS: readonly Bug[] = [
     source: 'release 0.4.0',
     edits: [
       {
-        file: 'store/node/cluster-life.ts',
+        file: 'store/node/guard/cluster-life.ts',
         find: 'return this.#isSaved && life !== undefined && life !== this.#id;',
         replace: 'return false;',
       },
@@ -95,7 +95,7 @@ export const DISK_BUGS: readonly Bug[] = [
     name: 'lost-files-unnoticed',
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
-    edits: [{ file: 'store/node/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
+    edits: [{ file: 'store/node/guard/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
     caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true },
   },
   {

@@ -136,11 +136,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
     source: 'Node.js documentation: an error without a listener',
     edits: [
       {
-        file: 'store/node/node-log.ts',
+        file: 'store/node/log/node-log.ts',
         find: "if (stream.listenerCount('error') === 0) stream.on('error', () => {});",
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'store/node/node-log.test.ts', name: 'the log of a node > costs a node lines at most' },
+    caught: { by: 'test', file: 'store/node/log/node-log.test.ts', name: 'the log of a node > costs a node lines at most' },
   },
 ];

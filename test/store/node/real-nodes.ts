@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, vi } from 'vitest';
 import type { NodeConnection } from '../../../src/client/connection.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 

@@ -11,7 +11,7 @@ import { dialNode, withAdminFallback } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../src/store/net/connect.ts';
 import type { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
-import { loadNodeConfig } from '../../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
 
 let folder = '';

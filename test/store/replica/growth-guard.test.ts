@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MemoryLimitMonitor } from '../../../src/store/node/memory-limit-monitor.ts';
+import { MemoryLimitMonitor } from '../../../src/store/node/process/memory-limit-monitor.ts';
 import { GrowthGuard, type MemoryLimitUsage } from '../../../src/store/replica/growth-guard.ts';
 
 const MIB = 1_024 ** 2;

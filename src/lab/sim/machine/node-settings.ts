@@ -1,6 +1,6 @@
 /** Settings that a simulated node reads from its configuration, and the names of nodes. */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
 
 export interface SimNodeRaftSettings extends Pick<NodeConfig, 'joins' | 'members'> {
   readonly heartbeatMs: number;

@@ -6,7 +6,7 @@ import { type ClientOptions, ClusterClient } from '../../../client/cluster-clien
 import type { NodeDialer } from '../../../client/connection.ts';
 import { dialNode } from '../../../client/dial.ts';
 import { type ConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
-import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
+import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived-clients.ts';
 import { ACKED_PREFIX, AckedWrites } from './acked-writes.ts';

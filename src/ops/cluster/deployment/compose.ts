@@ -1,7 +1,7 @@
 /** A Compose file with a service for each node, and one that runs the operator's commands inside their network. */
 import { isIP } from 'node:net';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { type MachineAddress, machineOf } from '../files/machine-address.ts';
 import {
   CONFIG_DIR,

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { packageFileUrl } from '../../../base/package-files.ts';
 import { readProgramVersion } from '../../../base/text/program-version.ts';
 import { quoteForPosixShell as quote } from '../../../base/text/quote.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { parseJsonFileOrThrow } from '../files/file-schemas.ts';
 import type { MachineAddress } from '../files/machine-address.ts';
 import { operatorFolderPaths } from '../files/operator-folder.ts';

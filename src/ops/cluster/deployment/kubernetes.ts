@@ -4,8 +4,8 @@
  */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
-import { MEMBERS_FILE_NAME } from '../../../store/node/members-file.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
+import { MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { CONFIG_DIR, type DeploymentFile, type DeploymentPlan, IMAGE_UID, REWRITTEN, STATE_DIR, yaml } from './layout.ts';
 

@@ -1,5 +1,5 @@
 /** What the files for systemd, Compose and Kubernetes have in common. The Dockerfile uses the same paths and user. */
-import type { NodeConfig } from '../../../store/node/config.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
 
 export const CONFIG_DIR = '/etc/raftkv';
 export const UNIT_FILE = '/etc/systemd/system/raftkv.service';

@@ -18,7 +18,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509';
 import { ADMIN_CERTIFICATE_UNIT } from '../../../store/net/handshake-authenticator.ts';
-import { belongTogether } from '../../../store/node/load-config.ts';
+import { belongTogether } from '../../../store/node/config/load-config.ts';
 
 export interface CertificateWithKey {
   readonly certificate: string;

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
-import type { NodeConfig } from '../../../store/node/config.ts';
+import type { NodeConfig } from '../../../store/node/config/config.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { findFreePorts, isPortFree } from './ports.ts';
 import { replacePrivateFile } from './private-files.ts';

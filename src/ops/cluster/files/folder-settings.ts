@@ -1,6 +1,6 @@
 /** Reads the cluster's settings from the operator's folder, and gives them to the configurations of its nodes. */
 import { z } from 'zod';
-import { clusterSettingsOf, NodeConfig } from '../../../store/node/config.ts';
+import { clusterSettingsOf, NodeConfig } from '../../../store/node/config/config.ts';
 import type { ClusterSettings, MemberStatus } from '../../../store/replica/status.ts';
 import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import { describeResolution, type ResolvedSettings, resolveSettings } from '../settings.ts';

@@ -7,7 +7,7 @@ import type { NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
 import { type DialHost, REAL_DIAL_HOST } from '../../../store/net/connect.ts';
-import { loadNodeConfig } from '../../../store/node/load-config.ts';
+import { loadNodeConfig } from '../../../store/node/config/load-config.ts';
 import { CONFIG_DIR, UNIT_FILE } from '../deployment/layout.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import type { OwnNode } from '../driver.ts';

@@ -1,7 +1,7 @@
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
-import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
-import { readSecretFile } from '../../../store/node/secret-file.ts';
+import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
+import { readSecretFile } from '../../../store/node/config/secret-file.ts';
 
 /** Returns the first token of a file that a node would accept. The node may run as another user, so any owner will do. */
 export function readTokenFile(path: string): string {

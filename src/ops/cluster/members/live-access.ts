@@ -6,7 +6,7 @@ import { poll } from '../../../base/wait.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
 import { dialNode } from '../../../client/dial.ts';
 import { isSafeTokenDestination } from '../../../client/leader-finder.ts';
-import { parseFirstAccessToken } from '../../../store/node/access-tokens.ts';
+import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import type { AccessTokenRole } from '../files/directory.ts';

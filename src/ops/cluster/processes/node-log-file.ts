@@ -1,7 +1,7 @@
 /** Reads the last lines of a node's log file, to report the node's startup progress or why it ended. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
-import { STARTUP_LOG_PREFIX } from '../../../store/node/node-log.ts';
+import { STARTUP_LOG_PREFIX } from '../../../store/node/log/node-log.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 
 const MAX_BYTES = 16_384;

@@ -7,7 +7,7 @@ import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
-import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/ready-descriptor.ts';
+import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
 const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;

@@ -17,7 +17,7 @@ import type { Disk } from '../../storage/disk.ts';
 import { toStorageError } from '../../storage/storage-error.ts';
 import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
-import type { NodeLogger } from '../node-log.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 import type { FileReader } from './file-reader.ts';
 import { hasFirstStartMark } from './first-start-mark.ts';
 import { isNodeStateEmpty } from './recovered-state.ts';

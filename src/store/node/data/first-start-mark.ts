@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
-import type { NodeLogger } from '../node-log.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 import type { FileReader } from './file-reader.ts';
 
 export const FIRST_START_FILE = 'first-start';

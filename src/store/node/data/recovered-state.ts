@@ -1,8 +1,8 @@
 /** Checks what a node has read from its disk before it starts to serve. */
 import { originOf } from '../../replica/origin.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
-import { type LoadedNodeConfig, NodeConfigError } from '../load-config.ts';
-import type { NodeLogger } from '../node-log.ts';
+import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 
 /** If --new-cluster stayed in a service file, a node whose disk was later replaced by an empty one would vote. */
 export function refuseNewClusterWithData({ config, dataDir }: LoadedNodeConfig, recovered: RecoveredNodeState): void {

@@ -7,10 +7,16 @@ import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import { RPC_METHODS } from '../../wire/methods.ts';
-import type { NodeLogger } from '../node-log.ts';
-import type { NodePublisher } from '../publisher.ts';
-import { systemClock } from '../real-clock.ts';
-import type { NodeFaultController } from '../replica-service.ts';
+import type { NodeLogger } from '../log/node-log.ts';
+import { systemClock } from '../process/real-clock.ts';
+import type { NodePublisher } from '../report/publisher.ts';
+
+/** Injects faults into this node. Both methods throw FORBIDDEN if fault injection is disabled. */
+export interface NodeFaultController {
+  set(plan: ActiveFaultRules): void;
+  stall(ms: number): void;
+}
+
 import { blockEventLoop, type NodeFaultInjector } from './fault-injector.ts';
 
 /** Milliseconds between the request for a stall of the event loop and the stall, so that the response is sent first. */

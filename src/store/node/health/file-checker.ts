@@ -6,7 +6,7 @@ import type { DamagedFile, FileCheckReport } from '../../replica/status.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import { historyFileName } from '../../storage/snapshots/history-file.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, parseLogSegmentNumber } from '../../storage/wal/segment.ts';
-import type { NodeLogger } from '../node-log.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 import {
   type ReadPiece,
   readSegmentStart,

@@ -3,7 +3,7 @@ import { readProcFile } from '../../../base/platform.ts';
 import type { ProcessHealth } from '../../replica/health.ts';
 import type { DiskSpace, GroupMemory, TcpCounters } from '../../replica/status.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
-import type { NodeLogger } from '../node-log.ts';
+import type { NodeLogger } from '../log/node-log.ts';
 import { readGroupMemory } from './cgroup.ts';
 import { measureSpace } from './disk-space.ts';
 import { FileChecker } from './file-checker.ts';

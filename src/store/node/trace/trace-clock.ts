@@ -1,5 +1,5 @@
 import { asMillis } from '../../../base/brand.ts';
-import { systemClock } from '../real-clock.ts';
+import { systemClock } from '../process/real-clock.ts';
 import type { TraceClock } from './trace-publisher.ts';
 
 /** `Date.now()` is cut to whole milliseconds, so a smaller difference means nothing. */

@@ -18,7 +18,7 @@ import { findCluster } from '../../../../src/ops/cluster/files/find-cluster.ts';
 import { cliCommandForCluster, clusterDirPath, defaultClustersHome } from '../../../../src/ops/cluster/files/home.ts';
 import { findFreePorts, isPortFree } from '../../../../src/ops/cluster/files/ports.ts';
 import { createPrivateFile, readPrivateFile, replacePrivateFile } from '../../../../src/ops/cluster/files/private-files.ts';
-import { NodeConfig } from '../../../../src/store/node/config.ts';
+import { NodeConfig } from '../../../../src/store/node/config/config.ts';
 
 let home = '';
 beforeEach(async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine-address.ts';
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
-import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 
 let parent = '';
 beforeEach(() => {

@@ -6,9 +6,9 @@ import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { readNodeConfigFromFolder, recoverNode } from '../../../../src/ops/cluster/recovery/recover-cluster.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
+import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
-import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
-import { createRealHost } from '../../../../src/store/node/real-host.ts';
+import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
 import { writeNode } from './written-node.ts';
 
 let root = '';

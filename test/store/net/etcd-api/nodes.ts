@@ -6,7 +6,7 @@ import type { ChannelCredentials } from '@grpc/grpc-js';
 import { expect, vi } from 'vitest';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
-import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
+import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../../../src/store/node/start-node.ts';
 import { EtcdGrpc } from '../../../support/etcd-grpc.ts';
 

@@ -8,7 +8,7 @@ import { connectionFeatures } from '../../../../src/store/net/rpc/connection-fea
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
-import { systemClock } from '../../../../src/store/node/real-clock.ts';
+import { systemClock } from '../../../../src/store/node/process/real-clock.ts';
 import { FakeNode, type FakeNodeOptions, TOKENS } from '../../../support/fake-node.ts';
 import { frame, OPCODE, RawClient } from '../../../support/raw-client.ts';
 

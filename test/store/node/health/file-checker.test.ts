@@ -2,11 +2,11 @@
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
+import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { FileChecker } from '../../../../src/store/node/health/file-checker.ts';
 import { HealthMonitor } from '../../../../src/store/node/health/health-monitor.ts';
 import type { NodeHost } from '../../../../src/store/node/host.ts';
-import { loadNodeConfig } from '../../../../src/store/node/load-config.ts';
-import { createRealHost } from '../../../../src/store/node/real-host.ts';
+import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
 import { startNode } from '../../../../src/store/node/start-node.ts';
 import type { NeededFile } from '../../../../src/store/storage/open-log-store.ts';
 import { call, configure, eventually, put, root, running, setUpRealNodes } from '../real-nodes.ts';

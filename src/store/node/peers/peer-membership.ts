@@ -1,0 +1,51 @@
+/**
+ * Updates a node's connections when the cluster members change: the peers' ids and URLs, and the host names under which this node
+ * accepts connections.
+ */
+
+import type { NodeId } from '../../../base/brand.ts';
+import type { PeerTransport } from '../../net/peers/peer-transport.ts';
+import type { LoadedNodeConfig } from '../config/load-config.ts';
+import { MembersFileWriter } from '../config/members-file.ts';
+import type { NodeHost, NodeListener } from '../host.ts';
+import type { NodeLogger } from '../log/node-log.ts';
+
+type Members = ReadonlyMap<NodeId, string>;
+
+export class PeerMembership {
+  readonly #config: LoadedNodeConfig['config'];
+  readonly #peers: PeerTransport;
+  readonly #file: MembersFileWriter | null;
+
+  constructor(
+    host: NodeHost,
+    { config, configuredMembers = config.members, folder }: LoadedNodeConfig,
+    peers: PeerTransport,
+    log: NodeLogger,
+  ) {
+    this.#config = { ...config, members: [...config.members, ...configuredMembers] };
+    this.#peers = peers;
+    this.#file = folder === undefined ? null : new MembersFileWriter(host, folder, configuredMembers, log);
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.written;
+  }
+
+  /** Returns the member ids and host names by which the node's server authorizes peers and clients. */
+  serverOptions(members: Members): { readonly members: readonly NodeId[]; readonly hostNames: readonly string[] } {
+    const { hostNames = [], members: initial } = this.#config;
+    const urls = [...members.values(), ...initial.map(({ url }) => url)];
+    const names = [...urls.map((url) => new URL(url).hostname), ...hostNames];
+    return { members: [...members.keys()], hostNames: names.map((name) => name.toLowerCase()) };
+  }
+
+  /** Updates the node's connections to a new list of cluster members. `server` is null until the node listens on its port. */
+  follow(members: Members, isCommitted: boolean, server: NodeListener | null): void {
+    const options = this.serverOptions(members);
+    this.#peers.replaceMembers(members);
+    server?.replaceMembers(options.members, options.hostNames);
+    // The next start takes the file for the truth, so it must not hold a change that may be undone.
+    if (isCommitted) this.#file?.update(members);
+  }
+}

@@ -1,0 +1,52 @@
+import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
+import { CredentialWatch } from '../../../../src/store/node/config/credential-watch.ts';
+import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
+
+let root = '';
+let tick = (): void => {};
+const outcomes: string[] = [];
+const at = (path: string): string => join(root, path);
+
+/** Lets the watch poll, and returns the outcomes of the reloads that this has caused. */
+async function poll(times: number): Promise<readonly string[]> {
+  for (let done = 0; done < times; done += 1) {
+    tick();
+    await nextTurn();
+  }
+  return outcomes.splice(0);
+}
+
+beforeEach(async () => {
+  root = mkdtempSync(join(tmpdir(), 'raftkv-watch-'));
+  await createMachineFolders({ out: root, machines: ['n1', 'n2'].map((id) => ({ id, host: id, port: 7000 })) });
+  const node = { replaceCredentials: () => outcomes.push('loaded'), noteReloadFailure: () => outcomes.push('refused') };
+  new CredentialWatch(at('n1/node.json'), await loadNodeConfig(at('n1/node.json')), node, () => {}).start({
+    every: (_, run) => {
+      tick = run;
+      return () => {};
+    },
+  });
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+it('waits until a certificate and its key have both been copied, and loads them once', async () => {
+  expect(await poll(3)).toEqual([]);
+  copyFileSync(at('n2/node.crt'), at('n1/node.crt'));
+  expect(await poll(1)).toEqual([]);
+  copyFileSync(at('n2/node.key'), at('n1/node.key'));
+  expect(await poll(5)).toEqual(['loaded']);
+});
+
+it('reports a failure once, and tries again when node.json is corrected', async () => {
+  const config = readFileSync(at('n1/node.json'));
+  writeFileSync(at('n1/node.json'), '{');
+  appendFileSync(at('n1/client.token'), `\n${'b'.repeat(64)} billing\n`);
+  expect(await poll(5)).toEqual(['refused']);
+  writeFileSync(at('n1/node.json'), config);
+  expect(await poll(5)).toEqual(['loaded']);
+});

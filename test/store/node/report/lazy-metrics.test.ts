@@ -1,0 +1,16 @@
+import { expect, it, vi } from 'vitest';
+import { RpcError } from '../../../../src/base/errors.ts';
+import type { RpcCallContext } from '../../../../src/store/net/rpc/rpc-handler.ts';
+import { buildRpcErrorResponse } from '../../../../src/store/net/rpc/wire-errors.ts';
+import { LazyMetrics } from '../../../../src/store/node/report/lazy-metrics.ts';
+
+it('counts each write of a batch under its own method', async () => {
+  const lazy = new LazyMetrics(() => expect.fail('the status is not needed'));
+  const metrics = await lazy.load();
+  const [observed, failed] = [vi.spyOn(metrics, 'observeRequest'), vi.spyOn(metrics, 'countRequestError')];
+  const responses = [{ result: {} }, { error: buildRpcErrorResponse(null, 'OVERLOADED').error }];
+  const handler = lazy.measure(new Map([['kv.batch', async () => ({ responses })]])).get('kv.batch');
+  await handler?.({ writes: [{ method: 'kv.put' }, { method: 'kv.delete' }] }, {} as RpcCallContext);
+  expect(observed.mock.calls.map(([method]) => method)).toEqual(['kv.put', 'kv.delete']);
+  expect(failed.mock.calls).toEqual([['kv.delete', new RpcError('OVERLOADED')]]);
+});

@@ -1,0 +1,107 @@
+/** Feeds the pages that a node really prints to promtool: each alert must fire for its trouble, and none for a healthy node. */
+
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
+import { LazyMetrics } from '../../../../src/store/node/report/lazy-metrics.ts';
+import { NodeMetrics } from '../../../../src/store/node/report/metrics.ts';
+import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import { fakeStatus } from '../../../support/fake-picture.ts';
+import { needs } from '../../../support/programs.ts';
+
+const RULES = resolve(import.meta.dirname, '../../../../monitoring/alerts.yml');
+const DAY_MS = 86_400_000;
+const n2 = asNodeId('n2');
+
+interface Case {
+  readonly status?: Partial<MemberStatus>;
+  /** What happens in each minute. */
+  readonly work?: (metrics: NodeMetrics) => void;
+  readonly isDown?: true;
+}
+
+/** By the names of the alerts that must fire. promtool's clock starts at 0. */
+const CASES: Readonly<Record<string, Case>> = {
+  '': { status: { dataBytes: 1e9, certificateEndsAt: 40 * DAY_MS }, work: (metrics) => metrics.observeRequest('kv.put', 2) },
+  'RaftkvNodeDown RaftkvMajorityDown': { isDown: true },
+  RaftkvNoLeader: { status: { leader: null } },
+  RaftkvCommitsStalled: { status: { role: 'leader', commitWaitMs: 9_000 } },
+  RaftkvWritesRefused: { status: { fullDisk: { dir: '/data' } } },
+  RaftkvQuotaNearlyFull: { status: { dataBytes: 90, quotaBytes: 100 } },
+  RaftkvDiverged: { status: { divergence: { index: asLogIndex(1), from: [n2], stopped: true } } },
+  RaftkvHalted: { status: { halted: { cause: 'files-removed', detail: '' } } },
+  RaftkvPeerUnreachable: { status: { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0, silentMs: 9_000 }] } },
+  RaftkvLeaderFlaps: {
+    work: (metrics) => metrics.observeRaftEvent({ type: 'role', role: 'follower', term: asTerm(2), leader: n2, reason: '' }),
+  },
+  RaftkvSnapshotsFail: { status: { snapshotFailure: { error: 'EIO', count: 1 } } },
+  RaftkvCertificateExpires: { status: { certificateEndsAt: 20 * DAY_MS } },
+  RaftkvSlowDisk: { work: (metrics) => metrics.observeSync(900) },
+  RaftkvRequestsSlow: { work: (metrics) => metrics.observeRequest('kv.put', 900) },
+  RaftkvRequestsFail: {
+    work: (metrics) => {
+      metrics.observeRequest('kv.put', 2);
+      metrics.countRequestError('kv.put', new RpcError('NO_QUORUM'));
+    },
+  },
+};
+
+const samplesOf = (page: string): ReadonlyMap<string, number> =>
+  new Map([...page.matchAll(/^((?:etcd|raftkv)_\S+) (\S+)$/gm)].map(([, name = '', value]) => [name, Number(value)]));
+
+/** Twenty minutes of series, each continuing as it changed between two pages. */
+async function seriesOf({ isDown, status, work }: Case) {
+  const metrics = new NodeMetrics(() => fakeStatus('n1', status));
+  const before = samplesOf(await metrics.text());
+  work?.(metrics);
+  const samples = isDown ? [] : [...samplesOf(await metrics.text())];
+  const labelled = (name: string): string =>
+    `${name.includes('{') ? `${name.slice(0, -1)},` : `${name}{`}job="raftkv",instance="n1"}`;
+  return [
+    { series: labelled('up'), values: `${isDown ? 0 : 1}+0x20` },
+    ...samples.map(([name, value]) => ({ series: labelled(name), values: `${value}+${value - (before.get(name) ?? 0)}x20` })),
+  ];
+}
+
+it('has a case for each alert', () => {
+  const alerts = [...readFileSync(RULES, 'utf8').matchAll(/alert: (\w+)/g)].map(([, name]) => name);
+  expect(Object.keys(CASES).join(' ').trim().split(' ').sort()).toEqual(alerts.sort());
+});
+
+it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'raftkv-alerts-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const tests = Object.entries(CASES).map(async ([alerts, each]) => ({
+    name: alerts,
+    interval: '1m',
+    input_series: await seriesOf(each),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '18m',
+        exp_samples: (alerts.match(/\w+/g) ?? []).map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      },
+    ],
+  }));
+  const file = join(folder, 'test.yml');
+  writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests: await Promise.all(tests) }));
+  const { status, stderr, stdout } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  expect(status, `${stdout}${stderr}`).toBe(0);
+});
+
+it('counts and times calls by method, and passes their results and errors on', async () => {
+  const lazy = new LazyMetrics(() => fakeStatus('n1'));
+  const metrics = await lazy.load();
+  const error = new RpcError('NO_QUORUM');
+  expect(lazy.time('kv.get', () => 1)).toBe(1);
+  await expect(lazy.time('kv.put', () => Promise.reject(error))).rejects.toBe(error);
+  expect(Object.fromEntries(samplesOf(await metrics.text()))).toMatchObject({
+    'raftkv_request_duration_seconds_count{method="kv.get"}': 1,
+    'raftkv_request_duration_seconds_count{method="kv.put"}': 1,
+    'raftkv_request_errors_total{method="kv.put",kind="NO_QUORUM"}': 1,
+  });
+});
