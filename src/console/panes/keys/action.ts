@@ -23,7 +23,7 @@ import type { Journal } from '../../../ops/commands/keys/change/journal.ts';
 import { createPlanBudget, planCopy, planDelete } from '../../../ops/commands/keys/change/plan.ts';
 import { planLastRevert } from '../../../ops/commands/keys/change/revert-plan.ts';
 import { readKeys, visitSelection } from '../../../ops/commands/keys/change/selection.ts';
-import { describeProgress, describeRemarks, NOT_IN_HISTORY } from '../../../ops/commands/keys/change/wording.ts';
+import { describeProgress, describeRemarks, explainNoRevert, NOT_IN_HISTORY } from '../../../ops/commands/keys/change/wording.ts';
 import { applyLineEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { recordChange } from '../../actions/commands.ts';
@@ -178,7 +178,8 @@ function reportEmptyPlan(before: State, action: KeyAction): State {
       'warn',
     );
   const state = addToJournal(before, '', journalUpdateOf(run, undo.entry));
-  if (!isRefused(run)) return notify(closed(state), `Already undone: ${undo.entry.label}.`);
+  if (!isRefused(run))
+    return notify(closed(state), `Nothing to undo for ${undo.entry.label}. ${explainNoRevert(run.plan, undo.entry)}`);
   const hasEarlier = keyJournal.get(state).entries.some((entry) => !entry.isRefused);
   const next = ` The next ${keyFor(state.keymap, 'undo-key-change')} tries it again, and otherwise offers the change before it.`;
   return atStage(state, action, 'review', `No key of this change can be restored.${hasEarlier ? next : ''}`);

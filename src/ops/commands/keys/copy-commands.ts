@@ -185,7 +185,7 @@ async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Pl
     throw new UsageError(`these keys take ${run.pending.length} transactions`, {
       next: 'add --in-batches; other clients may then see the change half done',
     });
-  const outcome = await execute(context.driver.kv, plan, options);
+  const outcome = await execute(context, plan, options);
   const { applied, stop, newKeys } = outcome;
   const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');
   const lines = [describeProgress(outcome), ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : [])];

@@ -138,17 +138,18 @@ async function countRange(context: CommandContext, args: Args, range: KeyRange):
 /** A script reads no more than the deletion needs. A user of etcd may even be allowed to delete keys, but not to read them. */
 async function planUnseen(context: CommandContext, args: Args, range: KeyRange): Promise<Plan> {
   const [kv, options, { inBatches }] = [requireTransactionalStore(context), callOptions(context, args), args.flags];
+  const least = inBatches ? 'keys' : 'count';
   try {
-    if (context.isInteractive) return await planRangeDelete(kv, range, { inBatches, reads: 'values' }, options);
+    return await planRangeDelete(kv, range, { inBatches, reads: context.isInteractive ? 'values' : least }, options);
   } catch (error) {
-    if (!(error instanceof RpcError) || error.kind !== 'FORBIDDEN') throw error;
+    if (inBatches || !(error instanceof RpcError) || error.kind !== 'FORBIDDEN') throw error;
+    return planRangeDelete(kv, range, { inBatches, reads: 'nothing' }, options);
   }
-  return planRangeDelete(kv, range, { inBatches, reads: inBatches ? 'keys' : 'nothing' }, options);
 }
 
 async function deleteRange(context: CommandContext, args: Args, range: KeyRange, plan: Plan): Promise<CommandResult> {
   const [started, options] = [performance.now(), callOptions(context, args)];
-  const outcome = await execute(context.driver.kv, plan, options);
+  const outcome = await execute(context, plan, options);
   const advice = await adviseRevert(context, outcome, [selectionAround(range)], options);
   if (outcome.stop !== null) {
     const failed = await reportStop(context, args, outcome, outcome.stop);
@@ -176,7 +177,7 @@ async function reportStop(context: CommandContext, args: Args, outcome: Outcome,
   const deleted = countDone(outcome);
   if (deleted === 0 && stop.type !== 'unknown' && stop.error !== undefined) return failed;
   const next = `To finish: ${formatCommand(context, 'del', [], { prefix, from, to, all, 'in-batches': inBatches })}`;
-  const progress = outcome.plan.revision === 0 ? failed.lines.slice(0, 1) : [describeProgress(outcome)];
+  const progress = deleted === 0 && stop.type === 'unknown' ? failed.lines.slice(0, 1) : [describeProgress(outcome)];
   return { lines: [...progress, next], json: { error: { ...failureOf(failed), next }, deleted }, exit: failed.exit };
 }
 

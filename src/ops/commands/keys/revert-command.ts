@@ -28,6 +28,7 @@ import {
   describeProgress,
   describeRemarks,
   describeReverts,
+  explainNoRevert,
   hasExpiredLeases,
   REVERT_PHRASES,
   revertEffectOf,
@@ -161,14 +162,15 @@ async function runRevert(context: CommandContext, args: Args, revert: Revert): P
     );
     return resultOf(startRun(plan), [...rows, ...(await describeRevert(context, revert))], { changes });
   }
-  const outcome = await execute(context.driver.kv, plan, options);
+  const outcome = await execute(context, plan, options);
+  const entry = 'entry' in revert ? revert.entry : undefined;
   const isAsBefore = outcome.stop === null && countDone(outcome) === 0 && outcome.kept.length === 0 && !plan.hasLostKeys;
   const lines = [
-    `${describeProgress(outcome)}${isAsBefore ? ' The keys are already as they were.' : ''}`,
+    `${describeProgress(outcome)}${isAsBefore ? ` ${explainNoRevert(plan, entry)}` : ''}`,
     ...describeRemarks(outcome),
     ...(await adviseNext(context, args, revert, outcome)),
   ];
-  return { ...resultOf(outcome, lines), ...journalUpdateOf(outcome, 'entry' in revert ? revert.entry : undefined) };
+  return { ...resultOf(outcome, lines), ...journalUpdateOf(outcome, entry) };
 }
 
 async function adviseNext(context: CommandContext, args: Args, revert: Revert, outcome: Outcome): Promise<readonly string[]> {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { RpcError } from '../../../../src/base/errors.ts';
 import type { CommandContext } from '../../../../src/ops/commands/command.ts';
 import { type Journal, updateJournal } from '../../../../src/ops/commands/keys/change/journal.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
@@ -56,6 +57,21 @@ it('remembers a refused change while it takes back earlier ones', async () => {
   await kv.delete('a/1');
   await type('revert');
   expect(await stored()).toBe('a/1=one a/2=two');
+});
+
+it('finds a range delete of unknown outcome in the history, although the range has new keys', async () => {
+  const { kv, type, stored } = await openShell();
+  let isDown = false;
+  const failing = kv.wrap((call) => async (method, params, options) => {
+    const result = await call(method, params, options);
+    isDown ||= method === 'kv.txn';
+    if (isDown) throw new RpcError('UNKNOWN_OUTCOME');
+    return result;
+  });
+  expect((await type('del --prefix a/', { driver: driverWithHistory(failing, 1_000) })).exit).toBe(4);
+  await kv.put('a/3', 'theirs');
+  await type('revert');
+  expect(await stored()).toBe('a/1=one a/2=two a/3=theirs');
 });
 
 it('writes its advice for the command line', async () => {

@@ -2,7 +2,9 @@
 
 import { RpcError } from '../../../../base/errors.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
+import { readRangePages } from '../../../../client/range-pages.ts';
 import type { KeyRange, TransactionResult } from '../../../../client/transaction.ts';
+import { singleKeyRange } from '../../../../store/kv/key-order.ts';
 import { type Batch, countKeys, createPlanBudget, isResultOf, keyOfStep } from './plan.ts';
 import { isCompacted, readKeys } from './selection.ts';
 
@@ -81,12 +83,20 @@ export async function findConflicts(kv: KvClient, changes: Batch, options: CallO
 export async function findApplied(kv: KvClient, { batch, after }: SentBatch, options: CallOptions): Promise<AppliedBatch | null> {
   const [first] = batch;
   if (first === undefined || after === 0) return null;
-  const { revision: newest } = await kv.range({ ...(first.range ?? { prefix: first.key }), countOnly: true }, options);
+  const { revision: newest } = await kv.range({ ...(first.range ?? singleKeyRange(first.key)), countOnly: true }, options);
   const at = (revision: number) => ({ ...options, revision });
   if (first.range !== undefined) {
     const countAt = async (revision: number) => (await kv.range({ ...first.range, countOnly: true }, at(revision))).count;
-    const emptied = await findFirst(after, newest, async (revision) => (await countAt(revision)) === 0);
-    return emptied === null ? null : appliedAt(batch, emptied, await countAt(emptied - 1));
+    // The range may have new keys by now, but its old ones never return.
+    const hasNoOldKey = async (revision: number): Promise<boolean> => {
+      for await (const { kvs } of readRangePages(kv, { ...first.range, keysOnly: true }, at(revision)))
+        if (kvs.some(({ createRevision }) => createRevision <= after)) return false;
+      return true;
+    };
+    const emptied = await findFirst(after, newest, hasNoOldKey);
+    if (emptied === null) return null;
+    const count = await countAt(emptied - 1);
+    return count > 0 && (await countAt(emptied)) === 0 ? appliedAt(batch, emptied, count) : null;
   }
   const hasChanged = async (revision: number) => (await findConflicts(kv, batch, at(revision))).length > 0;
   const changed = await findFirst(after, newest, hasChanged);

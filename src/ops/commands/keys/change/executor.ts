@@ -7,12 +7,14 @@
  */
 
 import { quoteConsoleShellWord } from '../../../../base/text/quote.ts';
+import { formatWithCommas } from '../../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { singleKeyRange } from '../../../../store/kv/key-order.ts';
+import type { CommandContext } from '../../command.ts';
 import { commandResultFromError, failureOf } from '../../failure.ts';
 import { type AppliedBatch, applyBatch, findConflicts, inquiryOptions, isUnknownOutcome } from './batch.ts';
 import type { JournalEntry, JournalUpdate } from './journal.ts';
-import { type Batch, type KeptKey, type PastWrite, type Plan, splitIntoBatches, sumOf } from './plan.ts';
+import { type Batch, countKeys, type KeptKey, type PastWrite, type Plan, splitIntoBatches, sumOf } from './plan.ts';
 import { isExpiredLease, planWrites } from './revert-plan.ts';
 import { isCompacted, visitSelection } from './selection.ts';
 
@@ -42,6 +44,7 @@ export interface Outcome extends Run {
 
 /** Each new plan of a batch leaves out a key, unless other clients keep creating and deleting it. */
 const MAX_REPLANS = 128;
+const TRANSACTIONS_PER_REPORT = 100;
 
 export function startRun(plan: Plan): Run {
   return { plan, pending: splitIntoBatches(plan.changes), applied: [], kept: plan.kept ?? [], replans: 0, stop: null };
@@ -127,9 +130,19 @@ export async function conclude(kv: KvClient, run: Run, options: CallOptions): Pr
   return { ...run, isInHistory: await hasRevision(kv, plan, first.revision - 1, options), newKeys };
 }
 
-export async function execute(kv: KvClient, plan: Plan, options: CallOptions): Promise<Outcome> {
+/** Runs the whole plan for a command. */
+export async function execute(
+  { driver: { kv }, emit, isInteractive }: CommandContext,
+  plan: Plan,
+  options: CallOptions,
+): Promise<Outcome> {
   let run = startRun(plan);
-  while (!isOver(run)) run = await advance(kv, run, options);
+  for (let sent = 1; !isOver(run); sent += 1) {
+    run = await advance(kv, run, options);
+    if (!isInteractive || sent % TRANSACTIONS_PER_REPORT !== 0) continue;
+    const line = `${formatWithCommas(countDone(run))} of ${formatWithCommas(countKeys(plan.changes))} done`;
+    await emit?.({ lines: [line], json: null, raw: '' });
+  }
   return conclude(kv, run, options);
 }
 

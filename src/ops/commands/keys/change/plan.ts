@@ -144,15 +144,16 @@ export async function planDelete(kv: KvClient, selections: readonly KeySelection
 export async function planRangeDelete(
   kv: KvClient,
   range: KeyRange,
-  { inBatches, reads }: { readonly inBatches: boolean; readonly reads: 'nothing' | 'keys' | 'values' },
+  { inBatches, reads }: { readonly inBatches: boolean; readonly reads: 'nothing' | 'count' | 'keys' | 'values' },
   options: CallOptions,
 ): Promise<Plan> {
   const partFrom = (key: string) => ({ key, leases: [] as number[], keyCount: 0, replacedBytes: 0 });
   let [part, revision] = [partFrom(toKeyBounds(range).start), 0];
   const parts = [part];
-  const query = { ...range, keysOnly: reads === 'keys' };
+  const query = { ...range, keysOnly: reads === 'keys', countOnly: reads === 'count' };
   for await (const page of reads === 'nothing' ? [] : readRangePages(kv, query, options, undefined, false)) {
     revision = page.revision;
+    if (reads === 'count') part.keyCount = page.count;
     for (const each of page.kvs) {
       if (inBatches && part.keyCount === RANGE_BATCH_KEYS) {
         part = partFrom(each.key);

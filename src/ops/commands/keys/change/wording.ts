@@ -3,7 +3,7 @@
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../../base/text/wording.ts';
 import { countDone, type Outcome, type Run, revertsOf } from './executor.ts';
-import type { Journal } from './journal.ts';
+import type { Journal, JournalEntry } from './journal.ts';
 import { type Batch, countKeys, type KeptKey, type PastWrite, type Plan } from './plan.ts';
 
 const PAST_VERBS = { delete: 'Deleted', copy: 'Copied', rename: 'Renamed', revert: 'Reverted' } as const;
@@ -87,9 +87,12 @@ export function describeProgress(run: Run): string {
   if (stop === null) return `${verb} ${done === 1 && hasNames ? nameOf(last) : formatCountWithNoun(done, 'key')}.`;
   const [next = []] = pending;
   const all = formatCountWithNoun(done + countKeys(pending.flat()), 'key');
-  const doubtful = hasNames ? `${nameOf(next[0])} to ${nameOf(next.at(-1))}` : `the next ${formatWithCommas(countKeys(next))}`;
+  const doubtful = hasNames
+    ? [...new Set([next[0], next.at(-1)])].map(nameOf).join(' to ')
+    : `the next ${formatWithCommas(countKeys(next))}`;
   const doubt = stop.type === 'unknown' ? ` The outcome is unknown for ${doubtful}.` : '';
-  return `${verb} ${formatWithCommas(done)} of ${all}${done > 0 && hasNames ? `, up to ${nameOf(last)}` : ''}.${doubt}${reason}`;
+  if (done === 0) return (doubt + reason).trim();
+  return `${verb} ${formatWithCommas(done)} of ${all}${hasNames ? `, up to ${nameOf(last)}` : ''}.${doubt}${reason}`;
 }
 
 export const describeNewKeys = ({ newKeys }: Outcome): readonly string[] =>
@@ -102,5 +105,11 @@ export function describeRemarks(outcome: Outcome): readonly string[] {
   const changes = outcome.applied.flatMap(({ batch }) => batch);
   return [...describeKept(outcome), ...describeNewKeys(outcome), ...describeLeases(outcome.plan, changes)];
 }
+
+/** Why a revert has nothing to do. */
+export const explainNoRevert = ({ alreadyReverted = [] }: Plan, entry?: JournalEntry): string =>
+  entry?.unsettled !== undefined && alreadyReverted.length === 0
+    ? 'The outcome of that change was unknown, and it was not found in the history.'
+    : 'The keys are already as they were.';
 
 export const NOT_IN_HISTORY = 'The history is too short to take all of it back.';

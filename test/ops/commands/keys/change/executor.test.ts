@@ -33,7 +33,7 @@ function expectKeys({ keys }: World, intended: Keys, isExempt: (key: string) => 
 
 function expectCount({ text, writes }: Typed, writesPerKey: number): void {
   const shown = /^\w+ed "/.test(text) ? 1 : numberIn(text, /^\w+ed ([\d,]+)/);
-  if (text.includes('outcome is unknown')) expect(shown * writesPerKey).toBeLessThanOrEqual(writes.size);
+  if (/outcome is unknown|^\(unknown\)/.test(text)) expect(shown * writesPerKey).toBeLessThanOrEqual(writes.size);
   else expect(shown * writesPerKey).toBe(writes.size);
 }
 
