@@ -15,6 +15,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['limits', 'limits/run.ts'],
   ['messages', 'messages.ts'],
   ['million', 'million.ts'],
+  ['narrow-links', 'etcd/narrow-links.ts'],
   ['overload', 'overload/run.ts'],
   ['reads', 'reads.ts'],
   ['report', 'report.ts'],
