@@ -254,7 +254,7 @@ export class NodeWebSocketServer {
     (role === 'peer' ? this.#peers : this.#clients).handleUpgrade(request, socket, head, (webSocket) => {
       this.#pending.delete(address);
       if (role !== 'peer') socket.on('data', noteClientWork).on('end', noteClientWork);
-      rememberConnectionFeatures(webSocket, socket, request.headers);
+      rememberConnectionFeatures(webSocket, socket, request.headers, { isServer: true });
       this.#admit(webSocket, verdict.identity, request.headers.authorization, verdict.isInternal);
     });
   }

@@ -52,6 +52,8 @@ export interface ConnectionFeatures {
   readonly sendsBinaryKeys: boolean;
   /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
   readonly stream: Duplex | null;
+  /** Whether this end has accepted the connection, and so sends its frames without a mask. */
+  readonly isServer: boolean;
 }
 
 const NO_FEATURES: ConnectionFeatures = {
@@ -64,10 +66,16 @@ const NO_FEATURES: ConnectionFeatures = {
   sharesNotices: false,
   sendsBinaryKeys: false,
   stream: null,
+  isServer: false,
 };
 const features = new WeakMap<FrameSocket, ConnectionFeatures>();
 
-export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex | null, headers: IncomingHttpHeaders): void {
+export function rememberConnectionFeatures(
+  socket: FrameSocket,
+  stream: Duplex | null,
+  headers: IncomingHttpHeaders,
+  { isServer } = { isServer: false },
+): void {
   const frameBytes = countIn(headers[FRAME_BYTES]);
   features.set(socket, {
     isAnnounced: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
@@ -79,6 +87,7 @@ export function rememberConnectionFeatures(socket: FrameSocket, stream: Duplex |
     sharesNotices: headers[SHARED_NOTICES] === '1',
     sendsBinaryKeys: headers[BINARY_KEYS] === '1',
     stream,
+    isServer,
   });
 }
 

@@ -9,6 +9,11 @@ import { type ConnectionFeatures, connectionFeatures } from './connection-featur
 
 /** A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's token limit. */
 const BATCH_UNITS = 10_000;
+const MANY_FRAMES = 16;
+const SMALL_FRAME_UNITS = 1_024;
+const FINAL_TEXT_FRAME = 0x81;
+/** From this length on, a frame's header has this value, and the length follows in two bytes. */
+const EXTENDED_LENGTH = 126;
 
 interface Batch {
   readonly texts: string[];
@@ -92,14 +97,21 @@ export class FrameWriter {
   }
 
   flush(): void {
-    const batches = this.#takeBatches();
-    const { stream } = this.#features;
-    stream?.cork();
-    for (const { texts } of batches) {
-      // Stops sending frames if the WebSocket is closing: no frame may follow the close frame.
-      if (this.#socket.readyState !== this.#socket.OPEN) break;
-      this.#socket.send(texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`);
+    const frames = this.#takeBatches().map(({ texts }) => (texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`));
+    // No frame may follow the close frame.
+    if (this.#socket.readyState !== this.#socket.OPEN) return;
+    const { isServer, stream } = this.#features;
+    if (
+      isServer &&
+      stream !== null &&
+      frames.length >= MANY_FRAMES &&
+      frames.every(({ length }) => length <= SMALL_FRAME_UNITS)
+    ) {
+      stream.write(encodeSmallFrames(frames));
+      return;
     }
+    stream?.cork();
+    for (const text of frames) this.#socket.send(text);
     stream?.uncork();
   }
 
@@ -116,4 +128,21 @@ export class FrameWriter {
   #hasRoom({ texts, units }: Batch, text: string): boolean {
     return texts.length < this.#features.batchCalls && units + text.length < BATCH_UNITS;
   }
+}
+
+/**
+ * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is half of the cost
+ * of refusing a flood. Without compression it queues nothing itself, so the order of frames is kept.
+ */
+function encodeSmallFrames(texts: readonly string[]): Buffer {
+  const frames = texts.map((text) => ({ text, bytes: Buffer.byteLength(text) }));
+  const buffer = Buffer.allocUnsafe(frames.reduce((sum, { bytes }) => sum + bytes + 4, 0));
+  let end = 0;
+  for (const { bytes, text } of frames) {
+    end = buffer.writeUInt8(FINAL_TEXT_FRAME, end);
+    end = buffer.writeUInt8(Math.min(bytes, EXTENDED_LENGTH), end);
+    if (bytes >= EXTENDED_LENGTH) end = buffer.writeUInt16BE(bytes, end);
+    end += buffer.write(text, end);
+  }
+  return buffer.subarray(0, end);
 }

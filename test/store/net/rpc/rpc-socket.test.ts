@@ -362,3 +362,15 @@ it('tells a client that its call is still arriving', async () => {
   await expect.poll(sendMore, { timeout: 4_000 }).toBeLessThan(Number.POSITIVE_INFINITY);
   client.terminate();
 });
+
+it('sends many small messages of one turn as a frame each, in order', async () => {
+  const node = await serve({});
+  const socket = await dialWebSocket({ url: node.url, token: TOKENS.client }, (opened) => opened);
+  const received: unknown[] = [];
+  socket.on('message', (data) => received.push(JSON.parse(data.toString()).params));
+  // The lengths cross the one from which a frame has a longer header.
+  const sent = Array.from({ length: 200 }, (_, length) => ({ text: `é😀${'x'.repeat(length)}` }));
+  for (const params of sent) node.accepted[0]?.notify('note', params);
+  await expect.poll(() => received).toEqual(sent);
+  socket.terminate();
+});
