@@ -30,6 +30,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     fleet: [{ command: `fleet --seconds ${Math.ceil((rounds * seconds) / 3)}`, seconds: 100 + 6 * rounds * seconds }],
     commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
     overload: [{ command: `overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds }],
+    'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
     limit: [{ command: etcd('limit'), seconds: 18 + 5 * paired }],
     loads: [{ command: etcd('put-2k:1,put-2k:64,txn:1,txn:64,keep-alive:1,keep-alive:64,renew'), seconds: 26 + 14 * paired }],
     watches: [{ command: etcd('fan-out,idle-watches'), seconds: 18 + 5 * paired + 2 * pairs.rounds }],

@@ -131,7 +131,7 @@ export class FrameWriter {
 }
 
 /**
- * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is half of the cost
+ * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is much of the cost
  * of refusing a flood. Without compression it queues nothing itself, so the order of frames is kept.
  */
 function encodeSmallFrames(texts: readonly string[]): Buffer {
