@@ -1,6 +1,7 @@
 /** What an exhibit is. Data alone: nothing here may load the source before the bug is planted in it. */
 
-import type { SimOptionOverrides } from '../../src/lab/sim/options.ts';
+import type { ScheduledSimFault } from '../../src/lab/sim/faults/faults.ts';
+import type { SimOptionOverrides, SimOptions } from '../../src/lab/sim/options.ts';
 
 /** `find` stands exactly once in `file` (under src), and `replace` takes its place. */
 export interface Edit {
@@ -9,10 +10,17 @@ export interface Edit {
   readonly replace: string;
 }
 
-/** Who is expected to notice. */
+/** Narrows the seeds to those that are likely to show a bug, so that a search needs few of them. */
+export interface Aim extends SimOptionOverrides {
+  /** Replaces options that the seed has drawn. */
+  readonly options?: Partial<SimOptions>;
+  /** A seed for which this is false is skipped without a run. */
+  readonly suits?: (options: SimOptions, schedule: readonly ScheduledSimFault[]) => boolean;
+}
+
+/** The check that must notice the bug. */
 export type Catcher =
-  /** The overrides aim each seed at the bug. */
-  | (SimOptionOverrides & {
+  | (Aim & {
       readonly by: 'simulation';
       /** The promises that may be seen broken; any other failure does not count. */
       readonly breaks: RegExp;

@@ -60,7 +60,7 @@ async function huntBySlowness(seeds: number): Promise<Verdict> {
 
 async function huntBySeeds(caught: BySimulation, remembered: number | null, most: number, searches: boolean): Promise<Verdict> {
   const { scenarioDiffers } = await import('./scenarios.ts');
-  const { simulateSeed } = await import('./seeds.ts');
+  const { simulateSeed, suitableSeeds } = await import('./seeds.ts');
   const others = new Map<string, number>();
   const fails = async (seed: number): Promise<string | null> => {
     const failure = await simulateSeed(seed, caught);
@@ -75,10 +75,12 @@ async function huntBySeeds(caught: BySimulation, remembered: number | null, most
   const story = (): string | null => (caught.scenario === undefined ? null : scenarioDiffers(caught.scenario));
   const told = searches ? null : story();
   if (told !== null) return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
-  for (let seed = 1; seed <= most; seed += 1) {
+  let seeds = 0;
+  for (const seed of suitableSeeds(caught)) {
+    if (++seeds > most) break;
     const how = await fails(seed);
-    if (how !== null) return { caught: true, seeds: seed, seed, how };
-    say({ type: 'progress', seeds: seed });
+    if (how !== null) return { caught: true, seeds, seed, how };
+    say({ type: 'progress', seeds });
   }
   const late = searches ? story() : null;
   if (late !== null) return { caught: true, seeds: most, seed: null, how: late };
@@ -91,7 +93,7 @@ async function control(): Promise<Verdict> {
   const tests = BUGS.flatMap(({ caught }) => (caught.by === 'test' ? [caught] : []));
   const failed = [...(await failuresOf(null, tests))];
   const { scenarioDiffers } = await import('./scenarios.ts');
-  const { simulateSeed } = await import('./seeds.ts');
+  const { optionsOf, simulateSeed } = await import('./seeds.ts');
   const { walk } = await import('../walks/walk.ts');
   let seeds = 0;
   const most = Math.max(0, ...BUGS.map(({ caught }) => (caught.by === 'recovery' ? caught.seeds : 0)));
@@ -106,7 +108,7 @@ async function control(): Promise<Verdict> {
     const seed = rememberedSeed(name);
     if (caught.by === 'walks' && seed !== null) failed.push(...[walk(seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || seed === null) continue;
-    const run = JSON.stringify({ ...caught, breaks: undefined, scenario: undefined, seed });
+    const run = JSON.stringify(optionsOf(seed, caught));
     if (ran.has(run)) continue;
     ran.add(run);
     const failure = await simulateSeed(seed, caught);

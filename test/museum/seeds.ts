@@ -1,7 +1,11 @@
 /** Loaded after the bug was planted: the simulator as it then is. */
-import { generateSimOptions, type SimOptionOverrides } from '../../src/lab/sim/options.ts';
+
+import { createSeededRandom } from '../../src/base/random.ts';
+import { randomFaultSchedule } from '../../src/lab/sim/faults/nemesis.ts';
+import { generateSimOptions, type SimOptions } from '../../src/lab/sim/options.ts';
 import { RECOVERY_P99_LIMIT_MS } from '../../src/lab/sim/recovery.ts';
 import { type SimInvariantViolation, simulateCluster } from '../../src/lab/sim/run.ts';
+import type { Aim } from './bug.ts';
 
 export { RECOVERY_P99_LIMIT_MS };
 
@@ -16,8 +20,21 @@ export async function isSeedSlow(seed: number): Promise<boolean> {
   return failure === null && (figures.progressMs ?? 0) > RECOVERY_P99_LIMIT_MS;
 }
 
-export async function simulateSeed(seed: number, overrides: SimOptionOverrides): Promise<SimInvariantViolation | null> {
-  const options = generateSimOptions(seed, { ...PLAIN, ...overrides });
-  if (overrides.folders && options.folders === 'none') return null;
-  return (await simulateCluster({ options })).failure;
+const MAX_SEED = 1_000_000;
+
+export const optionsOf = (seed: number, aim: Aim): SimOptions => ({
+  ...generateSimOptions(seed, { ...PLAIN, ...aim }),
+  ...aim.options,
+});
+
+export function* suitableSeeds(aim: Aim): Generator<number> {
+  for (let seed = 1; seed <= MAX_SEED; seed += 1) {
+    const options = optionsOf(seed, aim);
+    if (aim.folders && options.folders === 'none') continue;
+    if (aim.suits?.(options, randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'))) ?? true) yield seed;
+  }
+}
+
+export async function simulateSeed(seed: number, aim: Aim): Promise<SimInvariantViolation | null> {
+  return (await simulateCluster({ options: optionsOf(seed, aim) })).failure;
 }

@@ -12,7 +12,7 @@ const line = (cells: readonly string[]): string =>
     .trimEnd();
 
 export function heading(): string {
-  return line(['BUG', 'SOURCE', 'SEEDS', 'CAUGHT BY']);
+  return line(['BUG', 'SOURCE', 'SEED', 'CAUGHT BY']);
 }
 
 /** One bug's line; null is the control, of which only a failure is worth one. */
@@ -55,7 +55,6 @@ function catcherWords(catcher: Catcher, { seed }: Verdict): string {
   return seed === null ? 'scenarios' : 'seeds';
 }
 
-/** How many a search from seed 1 needs: the remembered seed is the first that catches. */
 function seedsWords(catcher: Catcher, { caught, seed }: Verdict): string {
   if (catcher.by === 'walks') return `walk ${seed ?? '-'}`;
   if (catcher.by !== 'simulation') return catcher.by;

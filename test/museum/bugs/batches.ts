@@ -36,7 +36,13 @@ export const BATCH_BUGS: readonly Bug[] = [
         replace: 'this.#entry.length > 0 ||',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
+    caught: {
+      by: 'simulation',
+      breaks: /in the order of its calls/,
+      bursts: true,
+      options: { faults: 4 },
+      suits: ({ quotaBytes }) => quotaBytes !== null,
+    },
   },
   {
     name: 'quota-refuses-a-whole-batch',
@@ -49,6 +55,12 @@ export const BATCH_BUGS: readonly Bug[] = [
         replace: "if (!(error instanceof RpcError) || error.kind === 'STORAGE_FULL') throw error;",
       },
     ],
-    caught: { by: 'simulation', breaks: /definitely refused never happens/, bursts: true },
+    caught: {
+      by: 'simulation',
+      breaks: /definitely refused never happens/,
+      bursts: true,
+      options: { faults: 4 },
+      suits: ({ quotaBytes }) => quotaBytes !== null,
+    },
   },
 ];

@@ -64,7 +64,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, programs: 'none' },
+    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
   },
   {
     name: 'put-overtakes-a-range-delete',

@@ -7,7 +7,12 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A node that missed a change refuses a leader that joined meanwhile',
     source: 'release 0.2.0; dissertation §4.1',
     edits: [{ file: 'store/raft/members/admission.ts', find: ' && !mayHaveJoined)', replace: ')' }],
-    caught: { by: 'simulation', breaks: /nodes become equal|makes progress/ },
+    caught: {
+      by: 'simulation',
+      breaks: /nodes become equal|makes progress/,
+      changeMembers: true,
+      options: { faultKinds: ['crash', 'transfer', 'isolate'], faults: 20, memberChanges: 8 },
+    },
   },
   {
     name: 'quota-stops-deletes',
@@ -20,7 +25,7 @@ export const EDGE_BUGS: readonly Bug[] = [
         replace: 'this.#options.refusesGrowth',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a full quota/ },
+    caught: { by: 'simulation', breaks: /^a full quota/, bursts: true },
   },
   {
     name: 'feature-used-early',
@@ -34,6 +39,6 @@ export const EDGE_BUGS: readonly Bug[] = [
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',
     edits: [{ file: 'store/wire/raft-frames.ts', find: 'return fits ?', replace: 'return fits || roomBytes > 0 ?' }],
-    caught: { by: 'simulation', breaks: /fits into a frame/ },
+    caught: { by: 'simulation', breaks: /fits into a frame/, options: { faults: 2 }, suits: ({ drawsEdges }) => drawsEdges },
   },
 ];

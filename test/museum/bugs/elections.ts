@@ -13,7 +13,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a vote is on disk|^one vote per term|^one leader per term/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^a vote is on disk|^one vote per term|^one leader per term/,
+      options: { faultKinds: ['campaign', 'transfer', 'crash-point', 'power-loss'], syncMs: [10, 40] },
+    },
   },
   {
     name: 'candidacy-before-durable',
@@ -192,6 +196,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^the same index and term|^one leader per term|^one leader a term|holds everything committed|^all commit the same/,
+      nodes: 4,
+      options: { faultKinds: ['partition', 'campaign'] },
     },
   },
   {

@@ -26,7 +26,13 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (configuration.outgoing.length >= 0) return incoming;',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters elects/ },
+    caught: {
+      by: 'simulation',
+      breaks: /new voters elects/,
+      changeMembers: true,
+      options: { faults: 6 },
+      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'split'),
+    },
   },
   {
     name: 'change-before-own-commit',
@@ -65,7 +71,13 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'void from;',
       },
     ],
-    caught: { by: 'simulation', breaks: /newest configuration in its log/ },
+    caught: {
+      by: 'simulation',
+      breaks: /newest configuration in its log/,
+      changeMembers: true,
+      options: { faults: 6 },
+      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'uncommitted-configuration' && kind === 'split'),
+    },
   },
   {
     name: 'joint-left-half-done',
@@ -79,7 +91,13 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
           'if (!this.#mayChange || membership.since > this.#state.commitIndex) return false;\n    if (this.#state.log.termAt(membership.since) !== this.#state.term) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /completes its change/ },
+    caught: {
+      by: 'simulation',
+      breaks: /completes its change/,
+      changeMembers: true,
+      options: { faults: 6 },
+      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'crash'),
+    },
   },
   {
     name: 'removed-leader-stays',
@@ -92,7 +110,13 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (!current.voters.includes(id)) return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /steps down when its removal|completes its change/ },
+    caught: {
+      by: 'simulation',
+      breaks: /steps down when its removal|completes its change/,
+      changeMembers: true,
+      options: { faults: 6 },
+      suits: (_, schedule) => schedule.some(({ kind }) => kind === 'lost-handover'),
+    },
   },
   {
     name: 'leaving-voter-never-stands',
@@ -105,7 +129,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'this.isVoter;',
       },
     ],
-    caught: { by: 'simulation', breaks: /makes progress/ },
+    caught: { by: 'simulation', breaks: /makes progress/, nodes: 2, changeMembers: true, options: { faults: 6 } },
   },
   {
     name: 'former-member-returns',
@@ -118,7 +142,13 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (current.removed?.includes(id) === null)',
       },
     ],
-    caught: { by: 'simulation', breaks: /name of a former member/ },
+    caught: {
+      by: 'simulation',
+      breaks: /name of a former member/,
+      changeMembers: true,
+      options: { faults: 6 },
+      suits: (_, schedule) => schedule.some(({ kind }) => kind === 'reuse-name'),
+    },
   },
   {
     name: 'repairing-voter-takes-any-log',
@@ -131,6 +161,11 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'answer.lastIndex + last.index >= 0',
       },
     ],
-    caught: { by: 'simulation', breaks: /holds everything committed/ },
+    caught: {
+      by: 'simulation',
+      breaks: /holds everything committed/,
+      nodes: 3,
+      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'bare-quorum' && kind === 'new-disk'),
+    },
   },
 ];

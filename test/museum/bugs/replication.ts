@@ -204,6 +204,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /^all commit the same|holds everything committed|^what is acknowledged|^what was ever committed/,
       nodes: 1,
+      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
+      suits: ({ clients }) => clients < 8,
     },
   },
   {
@@ -217,7 +219,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: 'void waitsForDisk;\n    outbox.send(reply);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^entries are on the disk/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^entries are on the disk/,
+      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, syncMs: [10, 40] },
+    },
   },
   {
     name: 'acks-counted-per-round',
@@ -264,7 +270,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
     edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </ },
+    caught: { by: 'simulation', breaks: /^matchIndex </, options: { faultKinds: ['echo', 'reordering', 'loss', 'duplication'] } },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -277,7 +283,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^matchIndex never decreases/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^matchIndex never decreases/,
+      options: { faultKinds: ['echo', 'reordering', 'loss', 'duplication'] },
+    },
   },
   {
     name: 'round-of-an-old-reign-answered',
@@ -436,6 +446,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks:
         /^what was ever committed|^all commit the same|^the same applied|^a read sees|^a new leader holds|^entries are|^the leader agrees|^what was acknowledged/,
+      nodes: 1,
+      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
+      suits: ({ clients }) => clients < 8,
     },
   },
 ];

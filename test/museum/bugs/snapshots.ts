@@ -25,6 +25,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
+      options: { faultKinds: ['echo', 'reordering', 'isolate', 'transfer', 'slow-disk'], snapshotEntries: 10, logTail: 0 },
+      suits: ({ limits }) => limits.heldEntries === 0,
     },
   },
   {
@@ -38,7 +40,12 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (state.log.lastIndex >= last.index) {',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_LOG },
+    caught: {
+      by: 'simulation',
+      breaks: OTHER_LOG,
+      options: { faultKinds: ['isolate', 'partition'], faults: 12, snapshotEntries: 5, logTail: 0 },
+      suits: ({ clients, limits }) => clients > 8 && limits.heldEntries === 0,
+    },
   },
   {
     name: 'snapshot-boot-keeps-tail',
@@ -298,7 +305,12 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'const ids = [...this.#sessions.keys()].sort((a, b) => a - b);',
       },
     ],
-    caught: { by: 'simulation', breaks: OTHER_STATE },
+    caught: {
+      by: 'simulation',
+      breaks: OTHER_STATE,
+      suits: ({ clients, memberLimits, snapshotEntries }) =>
+        memberLimits.sessionLimits.sessions < clients && clients < 8 && snapshotEntries <= 40,
+    },
   },
   {
     name: 'snapshot-waits-for-an-idle-disk',

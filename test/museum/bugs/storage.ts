@@ -46,6 +46,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
+      options: { faultKinds: ['sync-error', 'power-loss'], faults: 16 },
     },
   },
   {
@@ -86,7 +87,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /^\/data|^what the disk acknowledged|^only rot damages/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^\/data|^what the disk acknowledged|^only rot damages/,
+      options: { faultKinds: ['power-loss'], faults: 8, segmentBytes: 2_048 },
+    },
   },
   {
     name: 'two-processes-one-directory',
@@ -112,7 +117,12 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^only rot damages a log|^\/data|^what the disk acknowledged/,
+      options: { faults: 4, segmentBytes: 2_048 },
+      suits: (_, schedule) => schedule.filter(({ kind }) => kind === 'read-error').length >= 4,
+    },
   },
   {
     name: 'rename-error-ignored',
@@ -128,6 +138,8 @@ export const STORAGE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
+      options: { faultKinds: ['crash'], faults: 6, segmentBytes: 1_024, snapshotEntries: 1_000_000 },
+      suits: (_, schedule) => schedule.filter(({ kind }) => kind === 'rename-error').length >= 4,
     },
   },
   {

@@ -66,7 +66,11 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#takeRead(ticket)?.done({ ok: true });',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^a read sees all/,
+      options: { faultKinds: ['isolate', 'partition', 'transfer'], attemptMs: 1_500, storm: null },
+    },
   },
   {
     name: 'read-before-applied',

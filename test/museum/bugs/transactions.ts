@@ -29,7 +29,13 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'simulation', breaks: EARLY_END, transactions: true },
+    caught: {
+      by: 'simulation',
+      breaks: EARLY_END,
+      transactions: true,
+      options: { faultKinds: ['isolate', 'partition'], faults: 12, storm: null },
+      suits: ({ transactions }) => transactions?.keepAlives !== 0,
+    },
   },
   {
     name: 'two-revisions-in-a-transaction',

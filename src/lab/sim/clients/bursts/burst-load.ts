@@ -11,7 +11,7 @@ import type { SimNode } from '../../machine/node.ts';
 import { SIM_ALL_KEYS_QUERY } from '../history.ts';
 import { type AttemptObserver, OBSERVER, SharedClient } from '../shared-client.ts';
 import { callAction, type SimSuccess } from '../wire-calls.ts';
-import { BURST_PREFIX, type BurstWrite, drawBurst } from './burst-writes.ts';
+import { BURST_PREFIX, type BurstWrite, drawBurst, drawCleanup } from './burst-writes.ts';
 import { type CalledWrite, checkOrder } from './check-order.ts';
 
 const BURST_GAP: MillisecondRange = [0, 600];
@@ -98,7 +98,8 @@ export class BurstLoad {
 
   #startBurst(): void {
     if (this.#pending >= MAX_PENDING || !this.#cluster.hasLeader()) return;
-    for (const write of drawBurst(`b1.${this.#writes.length}`, this.#random)) this.#write(write).catch(this.#fail);
+    const draw = this.#cluster.leader()?.isQuotaFull && this.#random.next() < 0.6 ? drawCleanup : drawBurst;
+    for (const write of draw(`b1.${this.#writes.length}`, this.#random)) this.#write(write).catch(this.#fail);
   }
 
   async #write(drawn: BurstWrite): Promise<void> {
@@ -109,7 +110,7 @@ export class BurstLoad {
       onSent: (request) => write.requests.push(request),
       // Otherwise the client would retry, and hide whether the refusal was true.
       onRefused: (_, { kind }) => {
-        if (kind === 'STORAGE_FULL' && this.#random.next() < 0.5) this.#client.giveUp(givenUp);
+        if (kind === 'STORAGE_FULL' && this.#random.next() < 0.7) this.#client.giveUp(givenUp);
       },
     };
     const options = { deadlineMs: this.#pick(DEADLINES_MS), signal: givenUp.signal };

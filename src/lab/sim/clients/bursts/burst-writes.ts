@@ -24,8 +24,17 @@ export function drawBurst(name: string, random: RandomSource): readonly BurstWri
   return Array.from({ length: random.integer(3, 8) }, (_, at): BurstWrite => {
     const [key, value] = [drawKey(), `${name}.${at}`];
     if (random.next() < transactionShare) return drawTransaction(key, drawKey(), value, random);
-    return { action: random.next() < 0.7 ? { type: 'put', key, value } : { type: 'delete', key }, changes: [key], reads: [] };
+    return drawPlainWrite(key, value, random.next() < 0.7);
   });
+}
+
+/** Draws a batch on different keys, of which a full quota refuses the puts and passes the deletes. */
+export function drawCleanup(name: string, random: RandomSource): readonly BurstWrite[] {
+  return KEYS.filter(() => random.next() < 0.7).map((key, at) => drawPlainWrite(key, `${name}.${at}`, random.next() < 0.5));
+}
+
+function drawPlainWrite(key: string, value: string, isPut: boolean): BurstWrite {
+  return { action: isPut ? { type: 'put', key, value } : { type: 'delete', key }, changes: [key], reads: [] };
 }
 
 function drawTransaction(key: string, compared: string, name: string, random: RandomSource): BurstWrite {
