@@ -64,7 +64,13 @@ export const CLIENT_BUGS: readonly Bug[] = [
         replace: 'else if (after.length > 0 || after.every(isInLog)) return true;',
       },
     ],
-    caught: { by: 'simulation', breaks: /in the order of its calls/, bursts: true },
+    caught: {
+      by: 'simulation',
+      breaks: /in the order of its calls/,
+      bursts: true,
+      options: { faults: 4 },
+      suits: ({ quotaBytes }) => quotaBytes !== null,
+    },
   },
   {
     name: 'put-overtakes-a-range-delete',

@@ -11,7 +11,8 @@ export const EDGE_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /nodes become equal|makes progress/,
       changeMembers: true,
-      options: { faultKinds: ['crash', 'transfer', 'isolate'], faults: 20, memberChanges: 8 },
+      options: { faults: 0, memberChanges: 1, aimsFaults: false, lostDisks: 'none', lastCrash: false, ailment: null },
+      suits: (_, schedule) => schedule.some(({ kind }) => kind === 'isolate'),
     },
   },
   {

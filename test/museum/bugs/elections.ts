@@ -16,7 +16,6 @@ export const ELECTION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a vote is on disk|^one vote per term|^one leader per term/,
-      options: { faultKinds: ['campaign', 'transfer', 'crash-point', 'power-loss'], syncMs: [10, 40] },
     },
   },
   {

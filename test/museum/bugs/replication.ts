@@ -202,7 +202,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^all commit the same|holds everything committed|^what is acknowledged|^what was ever committed/,
+      breaks: /^all commit the same|holds everything committed|^what (?:is|was) acknowledged|^what was ever committed/,
       nodes: 1,
       options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
       suits: ({ clients }) => clients < 8,

@@ -25,8 +25,13 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
-      options: { faultKinds: ['echo', 'reordering', 'isolate', 'transfer', 'slow-disk'], snapshotEntries: 10, logTail: 0 },
-      suits: ({ limits }) => limits.heldEntries === 0,
+      options: {
+        faultKinds: ['duplication', 'isolate', 'slow-disk'],
+        storm: 'echo',
+        snapshotEntries: 5,
+        logTail: 0,
+        limits: { heldEntries: 0, snapshotPieceBytes: 65_536 },
+      },
     },
   },
   {

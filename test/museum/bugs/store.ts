@@ -69,7 +69,7 @@ export const STORE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a read sees all/,
-      options: { faultKinds: ['isolate', 'partition', 'transfer'], attemptMs: 1_500, storm: null },
+      options: { faultKinds: ['isolate', 'partition'], faults: 10, attemptMs: 1_500, storm: null, readsAnywhere: 1 },
     },
   },
   {

@@ -6,7 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import { asTerm, type Term } from '../../../base/brand.ts';
 import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
-import type { RaftPersistBatch } from '../../../store/raft/messages.ts';
+import type { RaftMessage, RaftPersistBatch } from '../../../store/raft/messages.ts';
 import type { HardState, LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/ports.ts';
 
@@ -69,6 +69,16 @@ export class DurabilityChecker {
       this.#checkRepairing(recovered);
     }
     this.#continueFrom(recovered);
+  }
+
+  /** Checks each vote when it leaves the node, since a crash would seldom hit the moment before its sync. */
+  checkSent(message: RaftMessage): void {
+    const isVote = message.type === 'vote-request' || (message.type === 'vote-reply' && message.granted);
+    if (!isVote || message.preVote) return;
+    const { term, votedFor } = this.#hardState;
+    const candidate = message.type === 'vote-request' ? message.from : message.to;
+    const isStored = term > message.term || (term === message.term && votedFor === candidate);
+    assert(isStored, 'a vote is on disk before it is sent', () => ({ message, term, votedFor }));
   }
 
   /** Takes what a start has found without a check. */

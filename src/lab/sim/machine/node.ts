@@ -346,12 +346,14 @@ export class SimNode {
   #observersOf(self: SimProcess, own: ReplicaOptions): Partial<ReplicaOptions> {
     const { id, network, onDivergence, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
     const { transport } = own;
+    const { durability } = this.folder;
     return {
       clock: this.#replicaClockOf(self),
-      logStore: this.folder.durability.watch(own.logStore),
+      logStore: durability.watch(own.logStore),
       tracer: network.flights?.createTracer(id),
       transport: {
         send: (message) => {
+          durability.checkSent(message);
           onSent(message);
           transport.send(message);
         },
