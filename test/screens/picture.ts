@@ -11,7 +11,7 @@ const TITLE =
   'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and in a partition a key has a different value on each side.';
 const COLUMNS = 112;
 const ROWS = 36;
-const FRAME_MS = 400;
+const FRAME_MS = 800;
 
 class Recording {
   readonly frames: SvgFrame[] = [];
@@ -39,12 +39,12 @@ async function record(screen: PtyScreen): Promise<string> {
   const leader = Number(/● n(\d) leads/.exec(screen.text)?.[1]);
   await screen.press('l'.repeat(leader - 1), (text) => text.includes(`▸n${leader}`));
   const recording = new Recording(screen);
-  await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_500);
+  await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_000);
   await recording.scene('Write a key of your own: put color red.', ':put color red\r', /color +red +rev/, 2_000);
   await recording.scene('Press f: the faults, each with its predicted effect.', 'f', /SIGKILL|kill/i, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
-  await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 4_000);
-  await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 4_000);
+  await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 3_000);
+  await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 3_000);
   await recording.scene(
     'Cut two nodes off: the majority keeps serving.',
     ':partition n1,n2,n3 / n4,n5\r',

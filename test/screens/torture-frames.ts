@@ -94,7 +94,8 @@ try {
   for (const [claim, { length }] of Map.groupBy(claims, (each) => each)) console.log(`${length} times: ${claim}`);
   const injected = new Set(faults.map(({ id }) => id)).size;
   console.log(`${frames.length} frames, ${events.length} events, ${injected} faults, ${claims.length} false claims`);
-  process.exitCode = claims.length === 0 ? 0 : 1;
+  if (injected === 0) console.log(`A run without faults proves nothing. Its last screen:\n${screen.text}`);
+  process.exitCode = claims.length === 0 && injected > 0 ? 0 : 1;
 } finally {
   clearInterval(sampler);
   await stopWorkers();

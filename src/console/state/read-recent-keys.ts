@@ -96,7 +96,9 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
       values.set(key, found);
     };
     await Promise.all(missing.slice(0, MAX_SINGLE_READS).map(readAgain));
-    if (live >= MIN_ROWS) return page(values);
+    // etcd counts all its keys for a range, so a polled member is not asked for them again and again.
+    const isRangeCostly = request.revision === null && known !== null && live > 0;
+    if (live >= MIN_ROWS || isRangeCostly) return page(values);
     const { kvs, more } = first ?? (await readFirstKeys());
     return page(new Map([...values, ...byKey(kvs)]), more && live === 0);
   } catch (error) {

@@ -69,9 +69,10 @@ function readDueInMs(state: State): number | null {
 export function requestRecentKeys(state: State): State {
   const source = readDueInMs(state) === 0 ? findKeySource(state) : null;
   if (source === null) return state;
-  const { revision, rows, deleted, copies, problem, isSample } = recentKeys.get(state);
-  const known = problem === null && revision !== null && !isSample ? { revision, rows, deleted } : null;
+  const { revision, rows, deleted, copies, problem, isSample, isPast: wasPast } = recentKeys.get(state);
   const isPast = state.moment !== null;
+  // Keys that were read singly in the present may be newer than their list.
+  const known = problem === null && revision !== null && !isSample && isPast === wasPast ? { revision, rows, deleted } : null;
   return load(recentKeys.set(state, { source }), recentKeys, {
     name: 'recent-keys',
     isBackground: true,

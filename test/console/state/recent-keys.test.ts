@@ -53,6 +53,8 @@ describe('the recent keys of a large store', () => {
     const { rows } = await load();
     for (const key of ['k3', ...Array.from({ length: 100 }, () => 'hot')]) put(key);
     expect(first(await load({ known: { revision: 500, rows } }))).toEqual(['hot', 'k3', 'k1']);
+    // A polled member is spared the range, which would have counted its keys.
+    expect(await load({ revision: null, known: { revision: 500, rows } })).toMatchObject({ count: null, rows: { length: 9 } });
   });
 
   it('include a key that the user has just written, however many others have changed since', async () => {
