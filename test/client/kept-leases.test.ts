@@ -4,20 +4,27 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { setRetry } from '../../src/client/call-errors.ts';
 import { LeaseLostError, LeaseRenewer } from '../../src/client/kept-leases.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
+import { FakeService } from '../support/fake-service.ts';
 
-/** A store that counts the time of leases from each keep-alive. */
+/** The real state machine, with a record of the calls and of the time until which each lease was renewed. */
 class FakeLeaseStore {
   readonly runtime = REAL_RUNTIME;
   readonly ends = new Map<number, number>();
   readonly calls: (readonly number[])[] = [];
   readonly revoked: number[] = [];
   isReachable = true;
-  #next = 0;
+  readonly service = new FakeService();
 
   grant(ttlMs: number) {
-    this.#next += 1;
-    this.ends.set(this.#next, performance.now() + ttlMs);
-    return { id: this.#next, ttlMs };
+    const { reply } = this.service.apply({ type: 'grant-lease', ttlMs, request: null });
+    const id = reply.type === 'lease' ? reply.lease : expect.fail('the lease was refused');
+    this.ends.set(id, performance.now() + ttlMs);
+    return { id, ttlMs };
+  }
+
+  end(lease: number): boolean {
+    const { reply } = this.service.apply({ type: 'revoke-lease', lease, request: null });
+    return reply.type === 'revoked' && reply.revoked;
   }
 
   async grantLease(ttlMs: number) {
@@ -27,16 +34,16 @@ class FakeLeaseStore {
   async keepLeasesAlive(ids: readonly number[]): Promise<readonly (number | null)[]> {
     this.calls.push(ids);
     if (!this.isReachable) throw new RpcError('NO_QUORUM');
-    return ids.map((id) => {
-      if ((this.ends.get(id) ?? 0) <= performance.now()) return null;
-      this.ends.set(id, performance.now() + 10_000);
-      return 10_000;
+    for (const id of ids) if ((this.ends.get(id) ?? 0) <= performance.now()) this.end(id);
+    return (await this.service.keepAlive(ids)).map(({ lease, ttlMs }) => {
+      if (ttlMs !== null) this.ends.set(lease, performance.now() + ttlMs);
+      return ttlMs;
     });
   }
 
   async revokeLease(id: number) {
     this.revoked.push(id);
-    return { revoked: this.ends.delete(id), deleted: 0 };
+    return { revoked: this.end(id), deleted: 0 };
   }
 }
 
@@ -102,7 +109,7 @@ describe('leases that are kept alive', () => {
 
   it('is told when the store has ended it', async () => {
     const { leases, store } = keepMany(2);
-    store.ends.delete(1);
+    store.end(1);
     await vi.advanceTimersByTimeAsync(4_000);
     expect(leases.map(({ signal }) => signal.aborted)).toEqual([true, false]);
   });
