@@ -6,6 +6,7 @@
 import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -21,6 +22,7 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
+import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
 
 const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
 const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
@@ -49,7 +51,14 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     const made = await writeBackup(invocation, { kv, dialect, snapshots, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatElapsedTime(seconds * 1_000)}`)}`;
-    const json = { file: path, ...toJson(made), ...(from !== null && { from }), seconds };
+    const json = {
+      file: path,
+      ...toJson(made),
+      ...(from !== null && { from }),
+      ...(made.kept !== null && { kept: made.kept }),
+      seconds,
+    };
+    if (made.kept !== null) io.err.write(`${escapeForTerminal(warnOfKept(path, made.kept))}\n`);
     const notes = snapshots === undefined ? staleNotes(made) : [snapshots.backupNote];
     if (!toOutput) await printLinesOrJson(io, globals, [summary, ...notes], json);
     else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
@@ -58,6 +67,11 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     interrupt.done();
     await driver.close();
   }
+}
+
+function warnOfKept(path: string, { file, keys, revision }: KeptBackup): string {
+  const found = `${path} held ${formatCountWithNoun(keys, 'key')} at the higher revision ${revision}`;
+  return `warning: ${found}, so that backup was kept as ${file}. If you did not expect this, the store may have lost data.`;
 }
 
 function findSource(driver: ClusterDriver, name: string): NodeId {
@@ -127,13 +141,17 @@ interface BackupWork {
   readonly signal: AbortSignal;
 }
 
-async function writeBackup({ io, globals, args }: CliCommandInvocation, work: BackupWork): Promise<BackupSummary> {
+async function writeBackup(
+  { io, globals, args }: CliCommandInvocation,
+  work: BackupWork,
+): Promise<BackupSummary & { readonly kept: KeptBackup | null }> {
   const { target } = work;
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
     const made = await copyRevision(work.kv, { ...work, prefix: null }, target, (pages) => writePages(work, pages, progress));
+    const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io.input);
     await target.finish();
-    return made;
+    return { ...made, kept };
   } catch (error) {
     await target.discard();
     const lost = work.revision === null ? describeLostRevision(error) : null;

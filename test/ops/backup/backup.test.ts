@@ -42,6 +42,24 @@ describe('backup', () => {
     expect(JSON.parse(again.out)).toMatchObject({ keys: 2_500, revision: 2_500, hash: made.hash });
   });
 
+  it('keeps each valid backup of a higher revision under another name, and replaces any other file', async () => {
+    const backUp = (keys: number) => {
+      const { cluster, write } = changingStore(50_000, () => {});
+      fill(write, keys);
+      return cli(['backup', file, '--json', '--quiet'], { cluster });
+    };
+    writeFileSync(file, 'not a backup');
+    for (const name of ['a.backup.revision-3', 'a.backup.revision-3-2']) {
+      for (const keys of [3, 3]) expect(await backUp(keys)).toMatchObject({ exit: 0, err: '' });
+      const good = readFileSync(file);
+      const { err, exit, out } = await backUp(0);
+      expect([exit, JSON.parse(out)]).toMatchObject([0, { keys: 0, kept: { keys: 3, revision: 3 } }]);
+      expect(err).toContain(name);
+      expect(readFileSync(join(dir, name))).toEqual(good);
+    }
+    expect(readdirSync(dir)).toHaveLength(3);
+  });
+
   it('begins anew when its revision is forgotten, and leaves the old file when all are', async () => {
     const once = changingStore(10, (write, page) => (page === 1 ? fill(write, 20) : undefined));
     fill(once.write, 1_500);
