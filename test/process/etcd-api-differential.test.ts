@@ -1,7 +1,9 @@
 /** The same seeded calls go to real etcd and to each node in turn. ETCD_API_CALLS and ETCD_API_SEED choose a longer run. */
 
+import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { LIMITS } from '../../src/base/limits.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
@@ -21,6 +23,7 @@ import { ids, testCluster } from './in-home.ts';
 const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const SEED = Number(process.env['ETCD_API_SEED'] ?? 1);
 const CALLS_PER_NODE = 100;
+const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
 const SORTED_BY = { VERSION: 'version', CREATE: 'create_revision', MOD: 'mod_revision', VALUE: 'value' } as const;
 
 // biome-ignore lint/suspicious/noExplicitAny: messages of all types are compared field by field
@@ -99,6 +102,53 @@ class Comparison {
     return null;
   }
 
+  /** Deletes more keys than a bounded command may change, under a watch of the last of them. Then compacts them. */
+  async deleteLargeRange(): Promise<void> {
+    await this.endWatches();
+    const keyOf = (...bytes: number[]): Buffer => Buffer.of(0x4c, ...bytes);
+    const groups = Math.ceil(LIMITS.changesPerRevision / LIMITS.transactionOperations) + this.draw.pick([1, 2, 3]);
+    for (let group = 0; group < groups; group += 1) {
+      const success = Array.from({ length: LIMITS.transactionOperations }, (_, at) => ({
+        request_put: { key: keyOf(group, 2 * at) },
+      }));
+      await Promise.all([this.#ours, this.#real].map((client) => client.call('Txn', { success })));
+    }
+    const range = { key: keyOf(), range_end: keyOf(0xff), prev_kv: this.draw.is(0.5) };
+    await this.#openWatch({ ...range, key: keyOf(groups - 1), start_revision: 0 });
+    const isDeleted = this.draw.is(0.5)
+      ? this.#both('DeleteRange', range)
+      : this.#both('Txn', { success: [{ request_delete_range: range }, { request_put: { key: this.draw.key() } }] });
+    expect(await isDeleted).toBe(true);
+    const { revision } = this.draw;
+    await this.endWatches();
+    const before = { ...ALL_KEYS, revision: revision - 1, limit: 50 };
+    await this.#both('Range', before);
+    await this.#both('Compact', { revision });
+    await this.#both('Range', before);
+  }
+
+  /** Cancels a burst of reads once the first is answered. The later calls and the open watches use the same connections. */
+  async cancelCalls(): Promise<void> {
+    const requests = Array.from({ length: 150 }, () => this.draw.range());
+    for (const client of [this.#ours, this.#real]) {
+      const cancel = new AbortController();
+      setMaxListeners(requests.length, cancel.signal);
+      await Promise.allSettled(
+        requests.map((request) => client.call('Range', request, undefined, cancel.signal).finally(() => cancel.abort())),
+      );
+    }
+  }
+
+  /** Opens the watches again after `restart`, from their first revision. */
+  async acrossRestart(restart: () => Promise<unknown>): Promise<void> {
+    const watches = this.#watches.splice(0);
+    for (const { streams } of watches) for (const stream of streams) stream.cancel();
+    await restart();
+    for (const client of [this.#real, ...this.#nodes]) await vi.waitFor(() => client.call('Range', ALL_KEYS), 20_000);
+    await this.#both('Range', ALL_KEYS);
+    for (const { request } of watches) await this.#openWatch(request);
+  }
+
   /** Resolves with whether the call succeeded. */
   async #both<M extends MethodName>(method: M, request: Init<RequestOf<M>>): Promise<boolean> {
     const ask = (client: EtcdGrpc): Promise<Message> =>
@@ -137,18 +187,22 @@ class Comparison {
   async #watch(): Promise<void> {
     const { draw } = this;
     const drawn = draw.is(0.3) ? 0 : draw.someRevision();
-    const request = {
+    await this.#openWatch({
       ...{ key: draw.key(), range_end: draw.rangeEnd(), prev_kv: draw.is(0.5), watch_id: draw.pick([0, 7]) },
       start_revision: drawn === this.#compacted && drawn > 0 ? drawn + 1 : drawn,
       filters: draw.pick([[], [], ['NOPUT'], ['NODELETE']] as const),
-    };
+    });
+  }
+
+  async #openWatch(request: Init<etcd.WatchCreateRequest>): Promise<void> {
     const streams = [this.#ours.stream('Watch'), this.#real.stream('Watch')];
     for (const stream of streams) stream.send({ create_request: request });
     const [ours, real] = await Promise.all(streams.map(async (stream) => comparable({}, await stream.next())));
     expect({ request, response: ours }).toEqual({ request, response: real });
     this.#count('Watch');
     if (ours?.['canceled'] === true) for (const stream of streams) stream.cancel();
-    else this.#watches.push({ request, streams });
+    else
+      this.#watches.push({ request: { ...request, start_revision: request.start_revision || ours?.['revision'] + 1 }, streams });
   }
 
   /** Gives each watch a last event, and compares all its events. */
@@ -178,15 +232,25 @@ async function eventsUpTo(stream: EtcdStream<'Watch'>, revision: number): Promis
 it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60_000 + 50 * CALLS }, async () => {
   const real = await startEtcdMembers();
   onTestFinished(() => real.close());
-  const cluster = await embeddedCluster({ nodes: searchSize(3, 1), etcdApi: { noLogin: true }, electionMs: 5_000 });
+  const cluster = await embeddedCluster({
+    nodes: searchSize(3, 1),
+    etcdApi: { noLogin: true },
+    electionMs: 5_000,
+    snapshotEntries: 100,
+  });
   const reference = new EtcdGrpc(real.endpoints[0] ?? '');
   const nodes = (await etcdEndpointsOf(cluster)).map((endpoint) => new EtcdGrpc(endpoint));
   onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
   const comparison = new Comparison(reference, nodes);
+  const restart = () =>
+    Promise.all([real.stop(0, 'SIGTERM').then(() => real.start(0)), cluster.stop().then(() => cluster.heal())]);
   for (let steps = 0; comparison.calls < CALLS; steps += 1) {
     if (steps % CALLS_PER_NODE === 0) await comparison.changeNode();
+    if (steps % 100 === 50) await comparison.cancelCalls();
+    if (steps % 1_000 === 200) await comparison.acrossRestart(restart);
     await comparison.step();
   }
+  await comparison.deleteLargeRange();
   await comparison.endWatches();
   if ('ETCD_API_CALLS' in process.env) console.log(comparison.counts);
   const rare = [
@@ -198,8 +262,6 @@ it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60
   ];
   expect(Object.keys(comparison.counts)).toEqual(expect.arrayContaining(rare));
 });
-
-const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
 
 /** One engine's three nodes, with a connection to each. */
 async function connect(cluster: TestCluster) {
