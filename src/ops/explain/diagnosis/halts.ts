@@ -135,9 +135,11 @@ function trustOutdated(cluster: ClusterStatus, halt: Halt | undefined): readonly
  * A disk with writes of its own, such as one from a rehearsal, takes the other disks for outdated. Its node therefore ignores their
  * verdicts and does not halt.
  */
-function isOfOtherHistory(cluster: ClusterStatus, { id, status }: ReportingNode): boolean {
+function isOfOtherHistory(cluster: ClusterStatus, suspect: ReportingNode): boolean {
+  const { id, status } = suspect;
   const leader = cluster.nodes.find((node) => node.id === cluster.leader);
-  const refused = leader && reportOn(leader, id)?.refusedCopy;
+  // Until the cluster takes a write, the other history only continues the leader's, so the refusal goes the other way.
+  const refused = leader && (reportOn(leader, id)?.refusedCopy ?? reportOn(suspect, leader.id)?.refusedCopy);
   const isInPlace = refused?.kind === 'older' && locate(refused.copy, refused.member) === locate(refused.member, refused.copy);
   return isInPlace && status.halted === undefined && status.leader === null && !status.repairing;
 }
@@ -148,7 +150,7 @@ function describeOtherHistory(cluster: ClusterStatus, { id }: ReportingNode): Fi
     nodes: [id],
     text: `${id} does not serve: its disk is from another history of the cluster, such as a rehearsal on a copy.`,
     evidence: [
-      `The leader ${cluster.leader} refuses it, since it does not continue the disk that ${id} had before.`,
+      `${id} and the leader ${cluster.leader} cannot connect, since one of them refuses the disk of the other.`,
       ...cluster.nodes.filter((node) => node.id === id || node.id === cluster.leader).map(describeData),
     ],
     remedy: [

@@ -68,6 +68,14 @@ describe('the cause of a failed connection', () => {
     ]);
   });
 
+  it("is another history if a node refuses the leader's disk, as after trust", () => {
+    const member = { url: 'wss://host1:7000/', ip: '10.0.0.1' };
+    const refusedCopy = { kind: 'older', copy: member, member } as const;
+    const links = remote.nodes[2]?.status?.links.map((link) => ({ ...link, refusedCopy })) ?? [];
+    const cluster = withNode(withLinksToN3(remote, { connected: false }), 'n3', {}, { leader: null, links });
+    expect(examine(cluster)).toMatchObject([{ nodes: ['n3'], text: expect.stringContaining('another history') }]);
+  });
+
   it('is a copy if peers refuse one, with both addresses', () => {
     const [copy, member] = [
       { url: 'wss://host3:7000/', ip: '10.0.0.9' },
