@@ -2,7 +2,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { shrinkList } from '../sim/shrink-list.ts';
 import { Coverage, type Mark } from './coverage.ts';
 import type { FaultSchedule, Opening } from './fault-schedule.ts';
-import { FAULT_KINDS, type Fault, formatFaults, isSameFault } from './faults.ts';
+import { FAULT_KINDS, type Fault, type FaultKind, formatFaults, isSameFault } from './faults.ts';
 
 const MAX_COMBINED_FAULTS = 3;
 const MAX_SHRINK_RUNS = 20;
@@ -71,7 +71,7 @@ export class Search<Run extends SearchedRun> {
       this.coverage.note(opening, 'untried');
       this.#known.add(pairOf(opening));
     }
-    for (const { opening, repetition } of singles.toSorted(inSearchOrder)) {
+    for (const { opening, repetition } of inSearchOrder(singles)) {
       const found = await this.#trySingle(opening, repetition === 0);
       if (found !== null || this.limit !== null) return found;
     }
@@ -173,10 +173,18 @@ interface RankedOpening {
 
 const pairOf = ({ fault, place }: Opening): string => `${fault.kind} ${place}`;
 
-/** The second round begins with all lost replies, which find the most. The other kinds then take turns. */
-function inSearchOrder(one: RankedOpening, other: RankedOpening): number {
-  const turnOf = ({ opening, repetition }: RankedOpening): number =>
-    opening.fault.kind === 'lose-reply' ? Math.min(repetition, 1) : repetition;
-  const kindOf = ({ opening }: RankedOpening): number => FAULT_KINDS.indexOf(opening.fault.kind);
-  return turnOf(one) - turnOf(other) || kindOf(one) - kindOf(other);
+/**
+ * Each round begins with its lost replies, which find the most. The other kinds then take turns, since a bug usually needs a certain
+ * kind, but shows at several places.
+ */
+function inSearchOrder(singles: readonly RankedOpening[]): readonly RankedOpening[] {
+  const kindOf = ({ opening }: RankedOpening): FaultKind => opening.fault.kind;
+  const takeTurns = (round: readonly RankedOpening[]): readonly RankedOpening[] =>
+    FAULT_KINDS.flatMap((kind) =>
+      round.filter((each) => kindOf(each) === kind).map((single, at) => ({ single, turn: kind === 'lose-reply' ? 0 : at })),
+    )
+      .toSorted((one, other) => one.turn - other.turn)
+      .map(({ single }) => single);
+  const repeated = singles.filter(({ repetition }) => repetition > 0).toSorted((one, other) => one.repetition - other.repetition);
+  return [...takeTurns(singles.filter(({ repetition }) => repetition === 0)), ...takeTurns(repeated)];
 }

@@ -7,7 +7,7 @@ import { Search, type SearchedRun, type SearchHost } from '../../../src/lab/expl
 function runProgram(faults: readonly Fault[]): SearchedRun {
   const schedule: FaultSchedule = new FaultSchedule(faults, () => schedule.openings.length);
   const call = (place: string, number: number): void => {
-    for (const fault of schedule.due(['delay', 'lose-reply'], place, number, place)) schedule.noteHit(fault);
+    for (const fault of schedule.due(['delay', 'lose-reply', 'pause'], place, number, place)) schedule.noteHit(fault);
   };
   for (const number of [1, 2, 3]) call('loop', number);
   call('last', 1);
@@ -39,11 +39,15 @@ it('tries each kind at each place, then the repetitions, and then the calls that
     'lose-reply at loop#1',
     'lose-reply at last#1',
     'delay at loop#1',
+    'pause at loop#1',
     'delay at last#1',
+    'pause at last#1',
     'lose-reply at loop#2',
     'lose-reply at loop#3',
     'delay at loop#2',
+    'pause at loop#2',
     'delay at loop#3',
+    'pause at loop#3',
     'lose-reply at loop#1, delay at recovery#1',
   ]);
 });
