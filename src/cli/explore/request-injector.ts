@@ -20,6 +20,8 @@ const DELAY_MS = 1_500;
 const LATE_MS = 1_000;
 /** After a broken connection, new watches wait this long, so that changes can fall into the gap. */
 const WATCH_GAP_MS = 2_000;
+/** A client may drop a message of a watch if the end of its connection arrives with it. */
+const LAST_MESSAGE_MS = 200;
 const OUTAGE = { pastLeaseMs: 1_500, minMs: 3_000, maxMs: 62_000 };
 /** The longest delay that a rule can have. The end of the rule releases the messages. */
 const UNTIL_HEALED_MS = 60_000;
@@ -221,10 +223,13 @@ export class RequestInjector {
       case 'disconnect':
         report(isWatch ? 'the connection breaks after it' : 'it is executed, and the connection breaks before the reply');
         this.#watchGap = this.#wait(WATCH_GAP_MS);
-        return 'close';
+        return isWatch ? this.#breakWatch(call, held) : 'close';
       case 'compact':
         report(isWatch ? 'the connection breaks after it, and the history is compacted' : 'the history is compacted before it');
-        return this.#compact(isWatch);
+        if (!isWatch) return this.#compact().then(() => 'pass');
+        this.#watchGap = this.#wait(WATCH_GAP_MS).then(() => this.#compact());
+        this.#track(this.#watchGap);
+        return this.#breakWatch(call, held);
       case 'pause':
         report(`its connection is held for ${formatDuration(outageMs)}, past the leases`);
         return this.#block(call, held, outageMs, 'pass');
@@ -245,13 +250,12 @@ export class RequestInjector {
     return verdict;
   }
 
-  async #compact(isWatch: boolean): Promise<HoldVerdict> {
-    const compacted = this.#wait(isWatch ? WATCH_GAP_MS : 0).then(() =>
-      compactHistory(this.#options.admin, !this.#watchesAllKeys),
-    );
-    if (!isWatch) return compacted.then(() => 'pass');
-    this.#watchGap = compacted;
-    this.#track(compacted);
+  #compact(): Promise<unknown> {
+    return compactHistory(this.#options.admin, !this.#watchesAllKeys);
+  }
+
+  async #breakWatch({ node }: Call, { connection }: HeldCall): Promise<HoldVerdict> {
+    await node.applyUntil({ effect: 'cut', direction: 'replies', connection }, this.#wait(LAST_MESSAGE_MS));
     return 'close';
   }
 

@@ -46,7 +46,8 @@ it('breaks a watch after an event, and compacts the history before it resumes', 
   watch.send({ create_request: { key } });
   await watch.next();
   const { revision } = await admin.put('k', 'v');
-  await expect(watch.next().then(watch.next)).rejects.toThrow();
+  expect((await watch.next()).events).toHaveLength(1);
+  await expect(watch.next()).rejects.toThrow();
   const resumed = served.client().stream('Watch');
   resumed.send({ create_request: { key, start_revision: revision + 1 } });
   expect(await resumed.next().then(resumed.next)).toMatchObject({ canceled: true });
@@ -82,4 +83,12 @@ it("sees the requests of this store's client, and lets a lost one reach its dead
   await client.deleteRange({ prefix: 'a/' });
   await expect(client.get('k', { deadlineMs: 300 })).rejects.toThrow();
   expect(injector.writes.map(({ place }) => place)).toEqual(['put:a/', 'put:a/', 'txn-delete:a/']);
+});
+
+it("compacts the history under a watch of this store's client", async () => {
+  const { served } = await inject('compact at watch:k#1');
+  const client = new ClusterClient({ endpoints: [served.urlOf(0)], token: tokenOf('client'), defaultDeadlineMs: 30_000 });
+  onTestFinished(() => client.close());
+  const events = client.watch({ key: 'k' }, { signal: AbortSignal.timeout(20_000) });
+  await expect(events[Symbol.asyncIterator]().next()).rejects.toMatchObject({ kind: 'COMPACTED' });
 });
