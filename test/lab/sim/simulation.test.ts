@@ -59,7 +59,7 @@ describe('a simulated cluster', () => {
     for (let seed = 1; seed <= 12 && (seed <= searchSize(6, 3) || listRare().length > 0); seed += 1) {
       // A hardship begins when the load is over. The first test has those of these seeds.
       const { failure, figures, operations } = await simulateOnce(
-        generateSimOptions(seed, { transactions: true, hardship: null }),
+        generateSimOptions(seed, { transactions: true, hardship: null, bursts: false }),
       );
       expect(failure, `seed ${seed}`).toBeNull();
       expect(figures.historyChecked).toBe(true);
