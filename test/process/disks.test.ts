@@ -84,7 +84,7 @@ it('leaves the data of a newer release alone', async () => {
   await cluster.stop();
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);
-  mark('{"format":6,"release":"0.6.0"}');
+  mark('{"format":7,"release":"0.7.0"}');
   const listFiles = () => readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
   const files = listFiles();
   for (const args of [
@@ -93,7 +93,7 @@ it('leaves the data of a newer release alone', async () => {
     ['recover', '--yes'],
   ]) {
     const { exit, out, err } = await cli(cluster, ...args);
-    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.6.0 has stored data of format 6')]);
+    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.7.0 has stored data of format 7')]);
   }
   expect(listFiles()).toEqual(files);
   mark('{"format":');
