@@ -69,9 +69,9 @@ export class WriteBatcher {
   };
 
   #add(write: WaitingWrite): void {
-    const { key, value, base64, forward } = write.params;
+    const { key, value, base64 } = write.params;
     const units = key.length + (value ?? base64 ?? '').length;
-    if (this.#units + units > LIMITS.batchUnits || forward !== this.#waiting[0]?.params.forward) this.#flush();
+    if (this.#units + units > LIMITS.batchUnits || !mayShareBatch(this.#waiting[0] ?? write, write)) this.#flush();
     this.#units += units;
     const count = this.#waiting.push(write);
     if (count === this.#maxWrites) this.#flush();
@@ -104,6 +104,11 @@ export class WriteBatcher {
       else write.reject(new RpcError('NO_QUORUM', { detail: 'Time ran out before the write was sent.' }));
     }
   }
+}
+
+/** The leader admits a batch by its one deadline. It would append a write with much less time, and could not commit it in time. */
+function mayShareBatch(first: WaitingWrite, { params, timeoutMs }: WaitingWrite): boolean {
+  return params.forward === first.params.forward && Math.abs(timeoutMs - first.timeoutMs) <= first.timeoutMs / 4;
 }
 
 function toBatchItem({ method, params: { forward: _forward, deadlineMs: _deadlineMs, ...params } }: WaitingWrite): object {

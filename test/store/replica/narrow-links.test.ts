@@ -107,7 +107,7 @@ it('keeps narrow links busy under three times their load, and refuses most of th
     const countOf = (kind: string): number => outcomes.filter((outcome) => outcome === kind).length;
     await pause(2_000);
     expect(countOf('ok')).toBeGreaterThan(150 / 3);
-    // A batch has the longest deadline of its writes, so the leader may admit a retry whose own time is nearly over.
+    // At the end, the idle leader admits retries whose time is nearly over.
     expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
     expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
   }));

@@ -220,9 +220,10 @@ describe('a replica among others', () => {
     const opened = world.propose(leader, encodeKvCommand({ type: 'open-session' }));
     await world.until('a session', () => opened.outcome !== null);
     const session = opened.outcome?.ok && opened.outcome.reply.type === 'session' ? opened.outcome.reply.session : 0;
-    const data = encodeKvCommand({ type: 'put', key: 'a', value: '1', request: { session, sequence: 1, acknowledged: 0 } });
-    const first = world.propose(leader, data);
-    const second = world.propose(leader, data);
+    const request = { session, sequence: 1, acknowledged: 0 };
+    const data = encodeKvCommand({ type: 'put', key: 'a', value: '1', request });
+    const first = world.propose(leader, data, 5_000, { request });
+    const second = world.propose(leader, data, 5_000, { request });
     await world.until('both answers', () => first.outcome !== null && second.outcome !== null);
     expect(second.outcome?.ok && second.outcome.reply).toEqual(first.outcome?.ok && first.outcome.reply);
     expect(world.replica(leader).machine.get('a')?.version).toBe(1);
