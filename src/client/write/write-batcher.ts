@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { beforeFramesAreSent } from '../../store/net/rpc/frame-writer.ts';
-import { rpcErrorFromResponse } from '../../store/net/rpc/wire-errors.ts';
+import { OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from '../../store/net/rpc/wire-errors.ts';
 import type { BatchedMethod } from '../../store/wire/batch-methods.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { NodeConnection } from '../connection.ts';
@@ -42,6 +42,7 @@ export class WriteBatcher {
   readonly #clock: Pick<Clock, 'now'>;
   #waiting: WaitingWrite[] = [];
   #units = 0;
+  #congestedUntil = Number.NEGATIVE_INFINITY;
   #batchesFrom = Number.NEGATIVE_INFINITY;
 
   /** `maxWrites` is what the node has announced, and 1 if it does not know batches. */
@@ -53,7 +54,13 @@ export class WriteBatcher {
 
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
     if ((method === 'kv.put' || method === 'kv.delete') && 'session' in params && this.#maxWrites > 1) {
-      return new Promise((resolve, reject) => this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject }));
+      return new Promise((resolve, fail) => {
+        const reject = (error: unknown): void => {
+          if (isCongestion(error)) this.#congestedUntil = this.#clock.now() + LIMITS.requestDeadlineMs;
+          fail(error);
+        };
+        this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject });
+      });
     }
     if (!READ_METHODS.includes(method)) this.#flush();
     return this.#send(method, params, timeoutMs);
@@ -71,11 +78,18 @@ export class WriteBatcher {
   #add(write: WaitingWrite): void {
     const { key, value, base64 } = write.params;
     const units = key.length + (value ?? base64 ?? '').length;
-    if (this.#units + units > LIMITS.batchUnits || !mayShareBatch(this.#waiting[0] ?? write, write)) this.#flush();
+    if (this.#units + units > LIMITS.batchUnits || !this.#joinsBatch(write)) this.#flush();
     this.#units += units;
     const count = this.#waiting.push(write);
     if (count === this.#maxWrites) this.#flush();
     else if (count === 1) beforeFramesAreSent(this.#flush);
+  }
+
+  /** A congested leader admits a batch by its one deadline, so it would append a write with much less time in vain. */
+  #joinsBatch({ params, timeoutMs }: WaitingWrite): boolean {
+    const [first] = this.#waiting;
+    if (first === undefined || params.forward !== first.params.forward) return false;
+    return Math.abs(timeoutMs - first.timeoutMs) <= first.timeoutMs / 4 || this.#clock.now() >= this.#congestedUntil;
   }
 
   #sendAlone({ method, params, resolve, reject }: WaitingWrite, timeoutMs: number): void {
@@ -106,9 +120,9 @@ export class WriteBatcher {
   }
 }
 
-/** The leader admits a batch by its one deadline. It would append a write with much less time, and could not commit it in time. */
-function mayShareBatch(first: WaitingWrite, { params, timeoutMs }: WaitingWrite): boolean {
-  return params.forward === first.params.forward && Math.abs(timeoutMs - first.timeoutMs) <= first.timeoutMs / 4;
+/** A leader whose links are full asks for a longer pause than one whose queue is. */
+function isCongestion(error: unknown): boolean {
+  return error instanceof RpcError && (error.data.retryAfterMs ?? 0) > OVERLOADED_RETRY_AFTER_MS;
 }
 
 function toBatchItem({ method, params: { forward: _forward, deadlineMs: _deadlineMs, ...params } }: WaitingWrite): object {

@@ -94,7 +94,7 @@ describe('writes that leave a client together', () => {
     inCluster(
       async ({ kv }) => {
         await kv.put('large', 'x'.repeat(2_000));
-        const outcomes = await Promise.allSettled([kv.put('a', 'v', { deadlineMs: 5 }), kv.delete('large', { deadlineMs: 6 })]);
+        const outcomes = await Promise.allSettled([kv.put('a', 'v', { deadlineMs: 5 }), kv.delete('large')]);
         expect(outcomes).toMatchObject([{ reason: { kind: 'STORAGE_FULL' } }, { value: { deleted: true } }]);
       },
       { quotaBytes: 1_000 },
