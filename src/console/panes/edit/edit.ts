@@ -54,6 +54,8 @@ export const valueEditor: Overlay<KeyEdit> = {
     if (edit.stage === 'busy') return state;
     if (name === 'escape') return closeEdit(state, edit);
     if (name === 'ctrl-x') return notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
+    // People press Ctrl-S twice out of habit, so only Enter answers a question.
+    if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
       return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit);
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);

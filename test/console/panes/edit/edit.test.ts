@@ -184,3 +184,12 @@ it.each(['escape', 'ctrl-c'])('keeps a draft at %s, and shows its conflict each 
   expect(await session.press('ctrl-x', 'e')).not.toContain('originalX');
   expect(stored(session)?.value).toBe('newer');
 });
+
+it('does not take a repeated Ctrl-S as the answer to a warning or a conflict', async () => {
+  const session = await onKey('{"a":1}');
+  expect(await session.press('e', 'X', 'ctrl-s', 'ctrl-s')).toContain('Enter saves it anyway');
+  session.store.put({ key: 'setting', value: 'newer' });
+  expect(await session.press('enter', 'ctrl-s')).toContain('Enter overwrite');
+  expect(stored(session)?.value).toBe('newer');
+  expect(await session.press('enter')).toContain('Saved setting');
+});
