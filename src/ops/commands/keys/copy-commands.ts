@@ -11,6 +11,7 @@ import { countDone, execute, journalUpdateOf, type Run, startRun } from './chang
 import { countKeys, type Plan, planCopy } from './change/plan.ts';
 import type { KeySelection } from './change/selection.ts';
 import { describeLeases, describeProgress, describeRemarks } from './change/wording.ts';
+import { prefixFromGlobPattern } from './key-pattern.ts';
 import { describeKeys } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
@@ -50,10 +51,11 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
       ];
       const text = `${WORDS[verb].present} ${describeKeys(names.length, names)} to ${quoteConsoleShellWord(namesOf(args)[1])}${existing === null ? '' : `, and replaces ${existing}`}${warning === null ? '' : `; ${warning}`}`;
       const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
+      const neighbours = warnOfNeighbours(plan, args);
       return {
         text: names.length === 0 || findRefusal(startRun(plan), args) !== null ? null : text,
-        details: [...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss],
-        isRisky: loss.length > 0 || (warning !== null && !args.flags.prefix),
+        details: [...neighbours, ...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss],
+        isRisky: loss.length > 0 || neighbours.length > 0 || (warning !== null && !args.flags.prefix),
         run: () => runCopy(verb, context, args, plan),
       };
     },
@@ -110,6 +112,29 @@ function findNameWarning({ changes }: Plan, args: Args): string | null {
   return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
 }
 
+/** The prefix `prod` looks like the folder `prod/`, but it also matches `production`. */
+function warnOfNeighbours({ changes }: Plan, args: Args): readonly string[] {
+  const [name] = namesOf(args);
+  if (/[/:]$/.test(name)) return [];
+  const folder = [`${name}/`, `${name}:`].find((prefix) => changes.some(({ key }) => key.startsWith(prefix)));
+  if (folder === undefined) return [];
+  const other = changes.find(({ key }) => key !== name && !key.startsWith(folder));
+  if (other === undefined) return [];
+  const [inside, key, target] = [folder, other.key, other.target ?? ''].map(quoteConsoleShellWord);
+  return [`Warning: the prefix also matches keys outside ${inside}, so ${key} becomes ${target}.`];
+}
+
+/** Empty unless OLD is a pattern that a prefix can replace. */
+function adviseOnPattern(verb: Verb, context: CommandContext, args: Args): readonly string[] {
+  const [name, newName] = namesOf(args);
+  const prefix = prefixFromGlobPattern(name);
+  if (!prefix) return [];
+  const { overwrite, inBatches, noLease, dryRun } = args.flags;
+  const flags = { prefix: true, overwrite, 'in-batches': inBatches, 'no-lease': noLease, 'dry-run': dryRun };
+  const command = formatCommand(context, verb, [prefix, prefixFromGlobPattern(newName) ?? newName], flags);
+  return [`To ${verb} these keys, write: ${command}`];
+}
+
 /** Null if the flags allow the plan. */
 function findRefusal({ plan, pending }: Run, { flags }: Args): { readonly exit: 2 | 3; readonly problem: string } | null {
   const existing = flags.overwrite ? null : describeExisting(plan);
@@ -158,7 +183,7 @@ async function listChanges(verb: Verb, context: CommandContext, args: Args, run:
     ({ key, target, overwrites }) => `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
   );
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
-  const remarks = [...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss];
+  const remarks = [...warnOfNeighbours(plan, args), ...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss];
   const more = { changes, revertible: loss.length === 0 };
   if (refusal === null) return resultOf(context, args, run, lines, remarks, more);
   const { exit, problem } = refusal;
@@ -170,12 +195,14 @@ async function listChanges(verb: Verb, context: CommandContext, args: Args, run:
 
 async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<CommandResult> {
   const [run, options] = [startRun(plan), callOptions(context, args)];
-  const refuse = (problem: string): CommandResult => {
+  const refuse = (problem: string, advice: readonly string[] = []): CommandResult => {
     const refused: Run = { ...run, stop: { type: 'conflict', problem } };
-    return resultOf(context, args, refused, [describeProgress(refused)]);
+    return resultOf(context, args, refused, [describeProgress(refused)], advice);
   };
   if (plan.changes.length === 0) {
     if (args.flags.resume !== null) return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
+    const advice = adviseOnPattern(verb, context, args);
+    if (advice.length > 0) return refuse(`there is no such key, and ${verb} takes no pattern`, advice);
     return refuse(args.flags.prefix ? 'no key has this prefix' : 'there is no such key; for a folder, add --prefix');
   }
   if (args.flags.dryRun) return listChanges(verb, context, args, run);
@@ -190,6 +217,7 @@ async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Pl
   const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');
   const lines = [describeProgress(outcome), ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : [])];
   const remarks = [
+    ...warnOfNeighbours(plan, args),
     ...describeRemarks(outcome),
     ...(stop === null ? adviseOnLeases(plan) : []),
     ...(await adviseRevert(context, outcome, scopeOf(verb, args), options)),

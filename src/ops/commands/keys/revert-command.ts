@@ -27,6 +27,7 @@ import {
   describePassed,
   describeProgress,
   describeRemarks,
+  describeRevertDeletions,
   describeReverts,
   explainNoRevert,
   hasExpiredLeases,
@@ -104,7 +105,7 @@ async function readRevert(context: CommandContext, args: Args): Promise<Revert> 
   if (to !== null) return { plan: await planRevertTo(kv, { selections: scope, to, until, dropsLeases }, options), scope, to };
   if (first.isPrefix || scope.length > 1)
     throw new UsageError('several keys need --to REVISION', {
-      next: 'history KEY lists the revisions of a key, even a deleted one',
+      next: 'history KEY shows the revision of a change or deletion; subtract 1 to take it back',
     });
   const [newest] = (await kv.history(first.name, { limit: 1 }, options)).versions;
   if (newest === undefined) {
@@ -167,6 +168,7 @@ async function runRevert(context: CommandContext, args: Args, revert: Revert): P
   const isAsBefore = outcome.stop === null && countDone(outcome) === 0 && outcome.kept.length === 0 && !plan.hasLostKeys;
   const lines = [
     `${describeProgress(outcome)}${isAsBefore ? ` ${explainNoRevert(plan, entry)}` : ''}`,
+    ...describeRevertDeletions(outcome),
     ...describeRemarks(outcome),
     ...(await adviseNext(context, args, revert, outcome)),
   ];

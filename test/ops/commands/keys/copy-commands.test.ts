@@ -47,3 +47,32 @@ it('copies a key that is not text', async () => {
   await runShellLine('cp a/ b/ --prefix', context);
   expect((await kv.get('b/\udcff')).kv?.value).toBe('v');
 });
+
+async function openShell(...keys: readonly string[]) {
+  const { kv } = connect((serve) => serve());
+  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  for (const key of keys) await kv.put(key, 'v');
+  return (line: string) => runShellLine(line, context);
+}
+
+it.each(['/', ':'])('warns when a prefix without its "%s" also takes keys beside the folder', async (separator) => {
+  const type = await openShell(`prod${separator}a`, 'production', 'test', `test${separator}a`);
+  expect((await type('copy prod live --prefix --dry-run')).notice).toContain('"production" becomes "liveuction"');
+  for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live'])
+    expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();
+  expect(await type('rename prod live --prefix')).toMatchObject({
+    lines: ['Renamed 2 keys.'],
+    notice: expect.stringContaining('liveuction'),
+  });
+});
+
+it.each([
+  ['copy user:* u:*', 'Copied 2 keys.'],
+  ['rename user:* u: --prefix', 'Renamed 2 keys.'],
+  ['rename user:* u:* --dry-run', 'user:1 -> u:1'],
+])('answers the pattern in "%s" with a command that works', async (line, expected) => {
+  const type = await openShell('user:1', 'user:2');
+  const { exit, notice = '' } = await type(line);
+  expect(exit).toBe(3);
+  expect((await type(notice.replace(/.*write: /, ''))).lines[0]).toBe(expected);
+});

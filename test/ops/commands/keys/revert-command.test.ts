@@ -100,3 +100,14 @@ it.each([
 ])('refuses %s', async (line, text) => {
   expect(await (await openShell()).type(line)).toMatchObject({ exit: 2, text: expect.stringContaining(text) });
 });
+
+it('names the keys that it has deleted', async () => {
+  const { type } = await openShell();
+  expect((await type('revert a/2')).text).toContain('1 key is deleted, because it did not exist then: a/2');
+  expect((await type('revert a/2')).text).toBe('Reverted "a/2".');
+});
+
+it('says that --to takes the revision before a change', async () => {
+  const { type } = await openShell();
+  expect((await type('revert --prefix a/')).text).toContain('subtract 1');
+});

@@ -53,6 +53,12 @@ function describeGroups<T extends { readonly key: string }>(
 
 export const describeReverts = ({ changes }: Plan): readonly string[] => describeGroups(revertsOf(changes), revertEffectOf);
 
+/** "Reverted" alone sounds as if every key still had a value. */
+export function describeRevertDeletions({ applied }: Run): readonly string[] {
+  const deletions = revertsOf(applied.flatMap(({ batch }) => batch)).filter((write) => revertEffectOf(write) === 'delete');
+  return describeGroups(deletions, revertEffectOf);
+}
+
 export const describeKept = ({ kept, plan }: Run): readonly string[] => [
   ...describeGroups(kept, ({ reason }) => reason),
   ...(plan.hasLostKeys ? ['Some keys are not restored and cannot be listed, because their history is compacted.'] : []),
