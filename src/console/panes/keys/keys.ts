@@ -211,7 +211,6 @@ export const keysView: View = {
   about: 'browse and edit the data',
   isMain: true,
   keys: [
-    ...RATE_KEYS,
     OPEN,
     FILTER,
     ...OWN_KEYS,
@@ -219,6 +218,7 @@ export const keysView: View = {
     QUIET_FAULT_MENU,
     WHY_PROBLEM,
     ...HEAL_KEYS,
+    ...RATE_KEYS,
     ...MOVE_KEYS,
     ...TRAVEL_KEYS,
     LAST_VIEW,

@@ -153,7 +153,7 @@ function adviceOn({ isDenied }: ReadFailure, { keymap }: State): string {
 }
 
 function titleOf(keys: KeyList): string {
-  if (keys.loadedAt === null) return 'KEYS';
+  if (keys.loadedAt === null || keys.failure !== null) return 'KEYS';
   if (keys.total === 0) return 'KEYS 0';
   if (isScanned(keys) ? !keys.rows.every(isKey) : keys.hasClosedFolders)
     return `KEYS ${formatWithCommas(isScanned(keys) ? keys.found.length : keys.keyCount)}`;
