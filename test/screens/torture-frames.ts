@@ -65,7 +65,7 @@ const sampler = setInterval(() => void sampleProcesses(folder).then((sample) => 
 try {
   await screen.until((text) => text.includes('q quits and prints the report'), MAX_RUN_MS);
   await stopWorkers();
-  await screen.press('\x13', (text) => text.includes('Saved '));
+  await screen.press('\x13', (text) => text.includes('Saved.'));
   const file = (await readdir(folder)).find((name) => name.endsWith('.ndjson')) ?? '';
   const frames: { readonly status: ClusterStatus; readonly time: number; readonly added: readonly ClusterEvent[] }[] = [];
   const recording = await loadClusterRecording(join(folder, file), (status, time, added) => frames.push({ status, time, added }));

@@ -42,7 +42,7 @@ export class ConsoleSession {
       openEditor: async (text) => this.editor(text),
       navigator: new RecordingNavigator(new ClusterRecording()),
       ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
-      ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async () => '' },
+      ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async (file) => file ?? 'recording.ndjson' },
     });
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
     this.#console = new Store(
