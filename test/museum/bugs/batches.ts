@@ -40,8 +40,8 @@ export const BATCH_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /in the order of its calls/,
       bursts: true,
-      options: { faults: 4 },
-      suits: ({ quotaBytes }) => quotaBytes !== null,
+      options: { faultKinds: ['reset', 'transfer'], faults: 12, storm: null, lostDisks: 'none' },
+      suits: ({ memberLimits }) => memberLimits.queueLimits.proposalQueue === 1,
     },
   },
   {

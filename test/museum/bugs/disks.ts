@@ -1,7 +1,22 @@
-import type { Bug } from '../bug.ts';
+import type { Aim, Bug } from '../bug.ts';
 
 /** A follower that has the lost write halts when the leader contradicts it. */
 const LOSES_A_WRITE = /holds everything committed|holds what is committed|all commit the same entry|intact disk does not halt/;
+
+/** One follower lags. The other gets the oldest copy of its folder, while the leader is down for longer than an election takes. */
+const RESTORE_IN_BARE_QUORUM: Aim = {
+  folders: 'minority',
+  nodes: 3,
+  options: { faultKinds: ['isolate'], faults: 3, storm: null, lostDisks: 'none', aimsFaults: false, ailment: null },
+  suits: ({ firstStart }, schedule) => {
+    const restore = schedule.find(({ when }) => when === 'bare-quorum');
+    const isOldest = restore?.kind === 'restore-folder' && restore.keepsFlag && restore.age < 0.3;
+    if (!isOldest || !firstStart.isConfirmed) return false;
+    const [crash, cut] = schedule.filter((fault) => fault !== restore && fault.kind !== 'copy-folder');
+    const isOtherCutOff = cut?.kind === 'isolate' && cut.node !== restore.node && cut.atMs > 1_500;
+    return isOtherCutOff && crash?.kind === 'crash' && crash.downMs > 1_500 && crash.downMs > cut.forMs;
+  },
+};
 
 /** The verdict on a disk ends like the one on a second process. */
 const VERDICT_EXPIRES: Bug['edits'] = [
@@ -26,7 +41,12 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: 'return false;',
       },
     ],
-    caught: { by: 'simulation', breaks: /sets aside only data|intact disk does not halt/, folders: true },
+    caught: {
+      by: 'simulation',
+      breaks: /sets aside only data|intact disk does not halt/,
+      folders: 'all',
+      options: { faults: 4 },
+    },
   },
   {
     name: 'first-start-image-votes',
@@ -39,7 +59,12 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "'current'",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true },
+    caught: {
+      by: 'simulation',
+      breaks: LOSES_A_WRITE,
+      ...RESTORE_IN_BARE_QUORUM,
+      options: { ...RESTORE_IN_BARE_QUORUM.options, syncMs: [10, 30] },
+    },
   },
   {
     name: 'older-disk-admitted',
@@ -52,7 +77,12 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: "return 'current';",
       },
     ],
-    caught: { by: 'simulation', breaks: LOSES_A_WRITE, folders: true },
+    caught: {
+      by: 'simulation',
+      breaks: LOSES_A_WRITE,
+      ...RESTORE_IN_BARE_QUORUM,
+      options: { ...RESTORE_IN_BARE_QUORUM.options, syncMs: [0.05, 0.3] },
+    },
   },
   {
     name: 'verdict-never-ends',
@@ -96,7 +126,13 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
     edits: [{ file: 'store/node/guard/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
-    caught: { by: 'simulation', breaks: /notices that its files are gone/, folders: true },
+    caught: {
+      by: 'simulation',
+      breaks: /notices that its files are gone/,
+      folders: 'minority',
+      options: { faults: 4 },
+      suits: (_, schedule) => schedule.some(({ kind }) => kind === 'unmount-in-use'),
+    },
   },
   {
     name: 'full-leader-tries-once',

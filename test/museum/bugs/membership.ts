@@ -13,7 +13,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'asLogIndex(majorityValue(configuration.voters, match))',
       },
     ],
-    caught: { by: 'simulation', breaks: /new voters commits/ },
+    caught: { by: 'simulation', breaks: /new voters commits/, changeMembers: true },
   },
   {
     name: 'elected-by-new-voters-alone',
@@ -58,7 +58,7 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'if (this.#isUnderWay && this.#state.now < 0)',
       },
     ],
-    caught: { by: 'simulation', breaks: /one step at a time/ },
+    caught: { by: 'simulation', breaks: /one step at a time/, changeMembers: true },
   },
   {
     name: 'configuration-not-rolled-back',

@@ -222,7 +222,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^entries are on the disk/,
-      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, syncMs: [10, 40] },
+      options: { faultKinds: ['power-loss'], faults: 8, storm: null, syncMs: [10, 40] },
+      suits: ({ thinkMs }) => thinkMs[1] <= 25,
     },
   },
   {

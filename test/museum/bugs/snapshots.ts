@@ -249,7 +249,11 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'runInSequence(steps, (error) => {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^what the disk acknowledged|^only rot damages|^term and vote|^\/data/,
+      options: { faultKinds: ['power-loss'], faults: 8, snapshotEntries: 5, segmentBytes: 1_024 },
+    },
   },
   {
     name: 'interrupted-snapshot-waits',

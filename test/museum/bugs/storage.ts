@@ -74,7 +74,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^\/data/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^term and vote are there|^a vote is on disk|^\/data/,
+      options: { faultKinds: ['bit-rot', 'campaign'] },
+    },
   },
   {
     name: 'directory-not-synced',
