@@ -7,12 +7,17 @@ export interface InterruptHandler {
 }
 
 const SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+/** A parent such as `timeout` signals both this process and its group, so one interruption can arrive twice. */
+const DUPLICATE_WINDOW_MS = 200;
 
 export function installInterruptHandler(): InterruptHandler {
   const controller = new AbortController();
   const { promise: interrupted, resolve } = Promise.withResolvers<NodeJS.Signals>();
+  let firstAt: number | undefined;
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (controller.signal.aborted) process.exit(130);
+    const now = performance.now();
+    firstAt ??= now;
+    if (now - firstAt > DUPLICATE_WINDOW_MS) process.exit(130);
     controller.abort();
     resolve(signal);
   };
