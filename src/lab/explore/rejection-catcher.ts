@@ -11,7 +11,8 @@ const MARKER = new Error(
 /**
  * An unhandled rejection ends a real process. That of a simulated one must end only its program, and must not reach the test
  * runner. Only Node knows whether a rejection is handled, so this class takes the events about programs' promises out of
- * `process.emit` for the length of a run. All other events pass.
+ * `process.emit` for the length of a run. All other events pass. A listener would not do, since the runner's own listener would
+ * still get the event.
  *
  * Node reports rejections when no tick and no promise is left to run, before it returns to the event loop. `settle` waits for
  * that moment with a rejection of its own. So a run never lets real I/O complete.
@@ -27,11 +28,14 @@ export class RejectionCatcher {
       const program = currentProgram.getStore();
       if (program !== undefined) this.#owners.set(promise, program);
     });
+    // Code that wraps `process.emit` during the run may keep the proxy.
+    let isActive = true;
     const emit = new Proxy(realProcess.emit, {
-      apply: (original, self, args) => this.#takes(args) || Reflect.apply(original, self, args),
+      apply: (original, self, args) => (isActive && this.#takes(args)) || Reflect.apply(original, self, args),
     });
     const restore = replaceProperty(realProcess, 'emit', emit);
     this.stop = () => {
+      isActive = false;
       restore();
       stopHook();
     };
