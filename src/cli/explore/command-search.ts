@@ -3,7 +3,14 @@ import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults } from '../../lab/explore/faults.ts';
 import { type Found, Search } from '../../lab/explore/search.ts';
 import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
-import { describeOutcome, describeOutputs, formatCoverage, formatRepeatCommand, formatRequests } from './report.ts';
+import {
+  describeOutcome,
+  describeOutputs,
+  describePlaces,
+  formatCoverage,
+  formatRepeatCommand,
+  formatRequests,
+} from './report.ts';
 import { ANY_WRITE } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
@@ -68,7 +75,8 @@ export class CommandSearch {
     const { missed } = run.schedule;
     if (missed[0]?.target === ANY_WRITE)
       return unusable(`The command made only ${formatCountWithNoun(run.writes.length, 'write')}.`, run);
-    if (missed.length > 0) return unusable(`The command made no request that fits ${formatFaults(missed)}.`, run);
+    if (missed.length > 0)
+      return unusable(`The command made no request that fits ${formatFaults(missed)}.`, run, describePlaces(run));
     if (run.failed !== null) return this.#describeFailure({ faults, run }, run.failed, this.#runs);
     const ending = run.hasGivenUp ? ' The program ended with an allowed error.' : '';
     const requests = faults.length === 0 ? [] : ['', ...formatRequests(run)];
@@ -86,9 +94,10 @@ export class CommandSearch {
     }
     if (first.requests.length === 0) {
       const scope = setting.prefix === null ? '' : ` under ${setting.prefix}`;
+      const hint = setting.prefix === null ? 'It must' : 'Check --prefix. The command must also';
       const wait = setting.driver === null ? '' : ', and the driver must wait for it';
       return unusable(
-        `The command made no request${scope}. It must take the cluster's address from ETCDCTL_ENDPOINTS${wait}.`,
+        `The command made no request${scope}. ${hint} take the cluster's address from ETCDCTL_ENDPOINTS${wait}.`,
         first,
       );
     }
@@ -201,7 +210,7 @@ function toJson({ failed, requests, steps, writes }: TrialResult): object {
   return { writes: writes.map(({ text }) => text), requests, steps, failed };
 }
 
-function unusable(reason: string, run: TrialResult): Finding {
+function unusable(reason: string, run: TrialResult, details: readonly string[] = []): Finding {
   const failure = { ...toJson(run), write: null, replay: null, repeat: null };
-  return { verdict: 'unusable', lines: [reason, ...describeOutputs(run)], failure };
+  return { verdict: 'unusable', lines: [reason, ...details, ...describeOutputs(run)], failure };
 }

@@ -53,6 +53,11 @@ export function formatRequests({ requests }: TrialResult): readonly string[] {
   );
 }
 
+export function describePlaces({ requests }: TrialResult): readonly string[] {
+  const last = new Map(requests.map(({ place, number }) => [place, `  ${place}#${number}`]));
+  return last.size === 0 ? [] : ['Its last request at each place was:', ...last.values()];
+}
+
 export function describeOutcome({ exitCode, step, timedOut }: ProcessOutcome, { timeoutMs }: TrialSetting): string {
   if (timedOut) return `the ${step} did not finish within ${formatDuration(timeoutMs)}`;
   return exitCode === null ? `the ${step} was ended by a signal` : `the ${step} failed with exit code ${exitCode}`;

@@ -3,6 +3,7 @@ import { createHook } from 'node:async_hooks';
 import { currentProgram } from './globals.ts';
 import { captureSite } from './source-line.ts';
 
+const REAL_TIMER = 'a real timer';
 /** By the types of Node's asynchronous resources. */
 const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
   [/^(?:FSREQ|FILEHANDLE)/, 'a file operation'],
@@ -10,9 +11,23 @@ const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
   [/^(?:PROCESSWRAP|WORKER)/, 'another process or thread'],
   // The synchronous functions for random bytes create a resource too.
   [/^(?:ZLIB|(?!RANDOMBYTES)[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
-  [/^(?:Timeout|Immediate)$/, 'a real timer'],
+  [/^(?:Timeout|Immediate)$/, REAL_TIMER],
 ];
 const STACK_FRAMES = 40;
+
+const TIMER_ADVICE = [
+  'A timer is real if its function was stored before the run began. Look it up at each call: (ms) => promisify(setTimeout)(ms)',
+  'For bluebird, first call Bluebird.config({ asyncHooks: true }) and Bluebird.setScheduler((run) => Promise.resolve().then(run)).',
+];
+
+/** Returns the remedies for the real I/O that `sentences` describe. */
+export function adviseOnRealIo(sentences: readonly string[]): readonly string[] {
+  const isTimer = (sentence: string): boolean => sentence.includes(REAL_TIMER);
+  return [
+    ...(sentences.every(isTimer) ? [] : ['Replace it with a fake in memory, or do it before explore().']),
+    ...(sentences.some(isTimer) ? TIMER_ADVICE : []),
+  ];
+}
 
 /** Records the real I/O of programs until the returned function is called. It slows a run down, so few runs use it. */
 export function watchRealIo(): () => void {

@@ -6,6 +6,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { type RunFailure, type RunResult, TEST } from './explore-run.ts';
 import { FAULT_MARK } from './faults.ts';
 import type { Row } from './journal.ts';
+import { adviseOnRealIo } from './real-io.ts';
 import { sourceLineOf } from './source-line.ts';
 
 /** A table of up to this many rows is shown whole. */
@@ -32,8 +33,8 @@ export function describeFailure(failure: RunFailure): readonly string[] {
 /** What the test has done that virtual time does not cover, and that may have decided the outcome. */
 export function describeCaveats({ overriddenGlobal, realIo }: RunResult): readonly string[] {
   const lines = realIo.map((sentence) => `  ${sentence}`);
-  if (lines.length > 0)
-    lines.unshift('Real I/O never finishes in virtual time, which may have decided this result. Replace it with a fake.');
+  if (lines.length > 0) lines.unshift('Real I/O never finishes in virtual time, which may have decided this result.');
+  lines.push(...adviseOnRealIo(realIo));
   if (overriddenGlobal !== null)
     lines.push(
       `The test has replaced ${overriddenGlobal}, as a runner's fake timers and setSystemTime do. Remove that: its time is already virtual.`,

@@ -7,6 +7,7 @@ import type { ExploreOptions, ExploreResult } from './api.ts';
 import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './explore-run.ts';
 import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, PROGRAM_NAME } from './faults.ts';
 import { checkOptions } from './options.ts';
+import { adviseOnRealIo } from './real-io.ts';
 import { describeCaveats, describeDifference, describeFailure, formatRows, haveSameCalls } from './report.ts';
 import { formatSavedRun, saveRun } from './saved-run.ts';
 import { type Found, Search } from './search.ts';
@@ -20,10 +21,7 @@ const NOT_DETERMINISTIC = [
 ];
 const VARYING_DATA =
   'Some keys or values differ between runs. That is harmless for random ids, but not for state that outlives a run.';
-const REAL_IO = [
-  'Replace it with a fake in memory, or do it before explore().',
-  'A timer is real if its function was stored in a variable before the run began.',
-];
+const NO_FAULT_FITS = 'explore has tried NO FAULT: none of the chosen kinds fits a call. Add kinds to the option faults.';
 
 /** The runs of all searches take turns, since they share the globals and the process's queue of unsent frames. */
 let lastRun: Promise<unknown> = Promise.resolve();
@@ -79,7 +77,8 @@ export class TestSearch {
     const covered = `${share} at ${formatCountWithNoun(calls, 'call')}, and ${formatCountWithNoun(combinations, 'random combination')}`;
     const firstRound = untried.length === 0 ? ', after it had tried each kind of fault at each place' : '';
     const cut = limit === null ? '' : ` The search was CUT SHORT by ${limit}${firstRound}.`;
-    const head = `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
+    const head =
+      total === 0 ? NO_FAULT_FITS : `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
     const unfinished = plain.unfinished.map((name) => `The program ${name} was still running when the test returned.`);
     const varying = describeDifference(plain.rows, second.rows) === null ? [] : [VARYING_DATA];
     const summary = [head, ...coverage.describeUntried(), ...unfinished, ...varying, ...describeCaveats(plain)].join('\n');
@@ -130,7 +129,7 @@ export class TestSearch {
   #explain(faults: readonly Fault[], result: RunResult, origin: string): Error {
     const failure = result.failure as RunFailure;
     const verdict = describeFailure(failure);
-    if (failure.type === 'real-io') return new ExploreError([...verdict, ...REAL_IO].join('\n'));
+    if (failure.type === 'real-io') return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
     if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
     const replay = formatFaults(faults);
     const { seed, outageMs, timeoutMs } = this.#options;

@@ -86,6 +86,16 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
     });
   });
 
+  it('points to a --prefix that matches no request', async () => {
+    expect((await explore(GET, { prefix: 'other/' })).text).toContain('Check --prefix');
+  });
+
+  it('lists the places of a run that a replay does not fit', async () => {
+    const search = await prepare(`${GET}; ${GET}; ${PUT}`, {});
+    const { lines } = await search.replay([{ kind: 'lose-request', target: 'put:other', number: 1 }]);
+    expect(lines.join('\n')).toContain('range:k#2\n  put:k#1');
+  });
+
   it('suggests a driver for a program that does not exit', async () => {
     expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(/did not finish within 50ms.*--driver/);
   });

@@ -234,6 +234,20 @@ describe('its limits', () => {
     expect(message).toMatch(/app has started a file operation at .*search\.test\.ts:\d+/);
   });
 
+  it('says how to make a stored timer virtual, whether it blocks the test or not', async () => {
+    const stored = promisify(setTimeout);
+    const { message } = await failureOf((world) => world.spawn('app', () => stored(1)), { timeoutMs: 1_000 });
+    const { summary } = await explore((world) => Promise.race([stored(1), putOnce(world)]), { ...QUIET, maxRuns: 2 });
+    for (const text of [message, summary]) {
+      expect(text).toMatch(/a real timer at .*Look it up at each call.*setScheduler/s);
+      expect(text).not.toContain('a fake');
+    }
+  });
+
+  it('claims no coverage if none of the chosen faults fits', async () => {
+    expect((await explore(putOnce, { ...QUIET, faults: ['compact'] })).summary).toMatch(/^explore has tried NO FAULT/);
+  });
+
   it('names real I/O that has lost a race with a timer, whether the test fails or passes', async () => {
     const load: Test = (world) =>
       world.spawn('app', (client) => Promise.race([readFile(import.meta.filename), delay(50)]).finally(() => client.get('k')));
