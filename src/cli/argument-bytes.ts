@@ -18,7 +18,9 @@ export function invalidUtf8ArgumentError(): UsageError | null {
   const invalid = findInvalidArgument(process.env);
   if (invalid === null) return null;
   return new UsageError(`the argument "${invalid}" is not UTF-8`, {
-    next: 'encode it as UTF-8, as iconv does; put KEY - reads a value of any bytes from standard input',
+    next:
+      'encode it as UTF-8, as iconv does; put KEY - reads a value of any bytes from standard input; ' +
+      `sh -c 'get "id/\\u{dcff}"' reads a key with the byte FF`,
   });
 }
 

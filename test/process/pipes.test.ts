@@ -123,6 +123,7 @@ describe.runIf(process.platform === 'linux')('arguments that are not UTF-8', () 
   it('are refused instead of being stored with replacement characters', async () => {
     const refused = await run("$RAFTKV put $'caf\\xe9' first");
     expect(refused).toMatchObject({ exit: 2, err: expect.stringContaining('the argument "caf\\xe9" is not UTF-8') });
+    expect(refused.err).toContain(`sh -c 'get "id/\\u{dcff}"'`);
     expect(await run("$RAFTKV put $'\\xef\\xbf\\xbd' x")).toMatchObject({ exit: 0, out: 'OK\n' });
     expect(await runHere('range', '--count')).toMatchObject({ exit: 0, out: '1\n' });
   });
