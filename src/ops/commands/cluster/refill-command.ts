@@ -45,9 +45,12 @@ export const REFILL_NODE_COMMAND = defineCommand({
       });
     const isUp = nodes.some(({ id, state }) => id === node && state === 'up');
     const own = isUp ? await compareDataWithLeader(driver, node) : null;
+    const uncomparedEntries = own === null ? null : countUncompared(driver.status(), node);
     const report =
-      own === null ? [`${node} is not running: what only ${node} has cannot be shown.`] : ownLines(node, leader, own);
-    const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null };
+      own === null
+        ? [`${node} is not running: what only ${node} has cannot be shown.`]
+        : ownLines(node, leader, own, uncomparedEntries ?? 0);
+    const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null, uncomparedEntries };
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
     if (!driver.actionGroups?.includes('process-faults')) return manualSteps(node, report, json, needsFolder);
     return fill(context, node, report, json, args.flags.yes);
@@ -114,22 +117,39 @@ function manualSteps(node: NodeId, report: readonly string[], json: object, need
   return { lines, json: { ...json, refilled: false, steps }, exit: 1 };
 }
 
+/** A node that restarts without a leader cannot apply the end of its log, although it may be committed. */
+function countUncompared({ leader, nodes }: ClusterStatus, node: NodeId): number {
+  const status = nodes.find(({ id }) => id === node)?.status;
+  if (!status || (status.leader === leader && status.halted === undefined)) return 0;
+  return status.lastIndex - status.appliedIndex;
+}
+
 function ownLines(
   node: NodeId,
   leader: ClusterStatus['leader'],
   { keys, missing, revision }: NodeDataDifference,
+  uncompared: number,
 ): readonly string[] {
+  const entries = formatCountWithNoun(uncompared, 'log entry', 'log entries');
+  const warning =
+    uncompared === 0
+      ? []
+      : [
+          `Not compared: ${entries} that ${node} has not applied. Its log may hold acknowledged writes, so keep its old data folder.`,
+        ];
   const lacks =
     missing === 0
       ? []
       : [`${formatCountWithNoun(missing, 'key')} of ${leader} ${missing === 1 ? 'is' : 'are'} missing on ${node}.`];
-  if (keys.length === 0) return [`Every key and value of ${node} is on ${leader} as well.`, ...lacks];
+  if (keys.length === 0)
+    return [`Every ${uncompared === 0 ? '' : 'applied '}key and value of ${node} is on ${leader} as well.`, ...lacks, ...warning];
   const rest = keys.length - MAX_LISTED;
   return [
     `${formatCountWithNoun(keys.length, 'key')} ${keys.length === 1 ? 'has a value' : 'have values'} that only ${node} has, up to its revision ${revision}:`,
     ...keys.slice(0, MAX_LISTED).map((own) => `  ${keyLine(own, String(leader))}`),
     ...(rest > 0 ? [`  and ${formatCountWithNoun(rest, 'more', 'more')}; --json lists all`] : []),
     ...lacks,
+    ...warning,
   ];
 }
 

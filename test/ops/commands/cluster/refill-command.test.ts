@@ -9,6 +9,7 @@ import { historyLimitsFor } from '../../../../src/store/kv/history.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import type { StateDivergence } from '../../../../src/store/replica/state-comparison.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
+import { withNode } from '../../../support/fake-picture.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../fake-cluster.ts';
 
@@ -93,6 +94,17 @@ describe('refill', () => {
     ]);
     expect([result.exit, driver.actions]).toEqual([1, []]);
     expect(result.json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
+  });
+
+  it.each([
+    [null, 2, /^Every applied key.*\nNot compared: 2 log entries .* acknowledged writes/],
+    [asNodeId('n1'), 0, /^Every key and value of n3 is on n1 as well.\nNothing/],
+  ])('warns of unapplied entries unless the node follows the leader: %s', async (leader, uncomparedEntries, text) => {
+    const { driver } = clusterOf(store(LEADS), store(LEADS));
+    const status = withNode(driver.status(), 'n3', {}, { leader, appliedIndex: asLogIndex(6), lastIndex: asLogIndex(8) });
+    const { json, lines } = await runShellLine('refill n3', contextOf(Object.assign(driver, { status: () => status })));
+    expect(lines.join('\n')).toMatch(text);
+    expect(json).toMatchObject({ uncomparedEntries });
   });
 
   it('asks an interactive user after showing the differences', async () => {
