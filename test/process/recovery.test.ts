@@ -63,6 +63,6 @@ describe('a cluster that has lost two of three disks', () => {
     await after.put('k0', 'written again');
     after.close();
     await type(stop);
-    expect(await typeIn(dir, 'recover n2 --yes')).toMatch(/^recovered 51 keys from n2; /);
+    expect(await typeIn(dir, 'recover n2 --yes')).toMatch(/^recovered 51 keys from n2; .*n2 is the only member/s);
   });
 });

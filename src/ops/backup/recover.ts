@@ -33,6 +33,7 @@ async function recoverOne(invocation: CliCommandInvocation, path: string): Promi
   return report(invocation, await recoverNode(folder, (plan) => isConfirmed(invocation, plan, id)), [
     `start its service, or run: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`,
     `then update the folder of init: raftkv-tui sync ${id} --cluster DIR`,
+    `${id} is the only member: add others with raftkv-tui member add, and never start them with their old data`,
   ]);
 }
 

@@ -10,7 +10,8 @@ export async function trustDisks(
   { leader, nodes }: ClusterStatus,
   ids: readonly NodeId[],
 ): Promise<ClusterActionResult> {
-  const halted = nodes.filter(({ id, status }) => ids.includes(id) && status?.halted?.cause === 'older-disk').map(({ id }) => id);
+  const outdated = nodes.filter(({ status }) => status?.halted?.cause === 'older-disk').map(({ id }) => id);
+  const halted = outdated.filter((id) => ids.includes(id));
   if (leader !== null && halted.length > 0)
     throw new ClusterError(
       `${leader} leads without ${list(halted)}, so there is no need to risk an old disk. Nothing was changed. Use refill ${halted[0]} instead.`,
@@ -18,5 +19,7 @@ export async function trustDisks(
   const lifted: NodeId[] = [];
   for (const id of halted) if ((await admin.admin(id, 'node.trustDisk', {}, { retry: false })).lifted) lifted.push(id);
   const notes = ids.filter((id) => !lifted.includes(id)).map((id) => `${id} has not halted as out of date`);
+  const left = outdated.filter((id) => !ids.includes(id));
+  if (left.length > 0) notes.push(`${list(left)} ${left.length === 1 ? 'is' : 'are'} still halted; doctor shows what to do next`);
   return { text: lifted.length === 0 ? 'nothing was changed' : `lifted the halt of ${list(lifted)}`, fault: null, notes };
 }

@@ -3,9 +3,10 @@ import { basename, dirname } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../cluster/driver.ts';
 import { defaultClustersHome } from '../cluster/files/home.ts';
-import { describeFinding, type Finding, isOutage, type RemedyStep } from '../explain/finding.ts';
+import { describeFinding, type Finding, isOutage, type RemedyStep, runCommand } from '../explain/finding.ts';
 import { type DiagnosisContext, listFindings } from '../explain/findings.ts';
 import { argvName, type CommandContext, type CommandSpec } from './command.ts';
 
@@ -116,7 +117,11 @@ export async function diagnoseFailure(error: unknown, context: CommandContext): 
   const isFresh = driver.status().nodes.some(({ seenAt }) => seenAt !== null && performance.now() - seenAt < HINT_REFRESH_MS);
   if (!isFresh) await driver.refresh(HINT_REFRESH_MS).catch(() => {});
   const finding = listProblems(readDiagnosisContext(driver, wall)).find(explains);
-  return finding === undefined
-    ? null
-    : `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, remedyTargetOf(context))}`;
+  if (finding === undefined) return null;
+  const target = remedyTargetOf(context);
+  const halted = finding.causes?.flatMap(({ kind, nodes }) => (kind === 'halted' ? nodes : [])) ?? [];
+  if (halted.length === 0) return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, target)}`;
+  // These remedies can lose writes, so the operator should see the evidence first.
+  const cause = halted.length === 1 ? 'does not serve because of its disk' : 'do not serve because of their disks';
+  return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. Next: ${formatRemedy([runCommand('doctor')], target)}`;
 }

@@ -14,3 +14,11 @@ it('lifts a halt only while the cluster has no leader, and names the nodes that 
   });
   expect(admin.mock.calls.map(([node]) => node)).toEqual(['n3']);
 });
+
+it('names the nodes that stay halted', async () => {
+  const halted = { cause: 'older-disk', detail: '' } as const;
+  const cluster = withNode(withNode(fakeClusterStatus(3), 'n2', {}, { halted }), 'n3', {}, { halted });
+  const admin = vi.fn().mockResolvedValue({ lifted: true });
+  const { notes } = await trustDisks({ admin }, { ...cluster, leader: null }, [asNodeId('n2')]);
+  expect(notes).toEqual([expect.stringMatching(/^n3 is still halted/)]);
+});

@@ -70,7 +70,10 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
       }
       assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
       deadline.update(progress);
-      if (deadline.hasPassed) throw new ClusterError(await explainMissingLeader(dir, config, statuses, nodes.problems));
+      if (deadline.hasPassed) {
+        const reason = await explainMissingLeader(dir, config, statuses, nodes.problems);
+        throw new ClusterError(`${reason}${explainHalts(dir, statuses, options.launched)}`);
+      }
       const candidate = options.startsElection ? findBestElectionCandidate(statuses, config.nodes.length) : null;
       if (candidate !== null && performance.now() >= campaignedAt + CAMPAIGN_INTERVAL_MS) {
         campaignedAt = performance.now();
@@ -217,4 +220,13 @@ async function explainMissingLeader(
   const hint = active === '' ? '' : ` Active faults: ${active}. End them with: ${cliCommandForCluster(dir, 'fault heal')}`;
   const reasons = problems.map(({ node, reason }) => `\n  ${node} ${reason}`).join('');
   return `No leader of '${name}' serves, and no node has made progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.${damage}${hint}${reasons}`;
+}
+
+/** A failed start stops the nodes that it has launched, but `doctor` needs them running to compare their disks. */
+export function explainHalts(dir: string, statuses: readonly MemberStatus[], launched: readonly string[]): string {
+  const halts = statuses.flatMap(({ halted }) => halted?.detail ?? []);
+  if (halts.length === 0) return '';
+  const commands = [...(launched.length === 0 ? [] : [`fault restart ${launched.join(',')}`]), 'doctor'];
+  const steps = commands.map((command) => `  ${cliCommandForCluster(dir, command)}`);
+  return [...halts, 'To compare the disks and see the choices, run:', ...steps].map((line) => `\n  ${line}`).join('');
 }

@@ -64,18 +64,19 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
   };
 }
 
-/** Drops repeated steps, and joins commands that take a set of nodes. */
+/** Drops repeated steps, and joins commands that take a set of nodes. `trust` can lose writes, so it comes last. */
 function mergeSteps({ faults }: ClusterStatus, steps: readonly RemedyStep[]): readonly RemedyStep[] {
   const distinct = [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
   const argsOf = (name: string): readonly string[] =>
     distinct.flatMap((step) => (step.type === 'command' && step.name === name ? step.args : []));
   const healsAll = faults.length > 1 && argsOf('heal').length === faults.length;
   const joined = ['resume', 'restart'].filter((name) => argsOf(name).length > 0);
+  const isTrust = (step: RemedyStep): boolean => step.type === 'command' && step.name === 'trust';
   return [
     ...(healsAll ? [runCommand('heal')] : []),
     ...distinct.filter((step) => step.type !== 'command' || !(joined.includes(step.name) || (healsAll && step.name === 'heal'))),
     ...joined.map((name) => runCommand(name, argsOf(name).includes('all') ? 'all' : argsOf(name).join(','))),
-  ];
+  ].sort((a, b) => Number(isTrust(a)) - Number(isTrust(b)));
 }
 
 function findSymptom(cluster: ClusterStatus): Symptom | null {

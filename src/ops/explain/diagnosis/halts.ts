@@ -104,7 +104,7 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
     cluster.leader === null ? [] : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
   const finding = { ...HALTED, nodes: [id], text };
   if (cluster.leader !== null && hasWholeMajority(cluster)) return { ...finding, evidence, remedy: [...start, ...byOperator] };
-  const sides = cluster.nodes.filter((node) => node.id === id || node.id === halted?.peer).map(describeData);
+  const sides = cluster.nodes.filter((node) => node.id === id || node.id === halted?.peer).flatMap(describeData);
   const remedy = [
     ...(hasWholeMajority(cluster) ? start : recoverFromAccuser(cluster, halted)),
     ...trustOutdated(cluster, halted),
@@ -112,23 +112,29 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   return { ...finding, evidence: [...evidence, ...sides], remedy };
 }
 
-function describeData(node: ObservedNode): string {
-  if (!isReporting(node)) return `${node.id} does not answer, so its data cannot be compared.`;
-  const { keys, lastIndex, lastTerm, revision } = node.status;
-  return `${node.id} has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and its log ends at entry ${lastIndex} of term ${lastTerm}.`;
+function describeData(node: ObservedNode): readonly string[] {
+  if (!isReporting(node)) return [`${node.id} does not answer, so its data cannot be compared.`];
+  const { appliedIndex, keys, lastIndex, lastTerm, revision } = node.status;
+  const data = `${node.id} has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and its log ends at entry ${lastIndex} of term ${lastTerm}.`;
+  if (appliedIndex >= lastIndex) return [data];
+  const entries = formatCountWithNoun(lastIndex - appliedIndex, 'log entry', 'log entries');
+  return [data, `That count leaves out ${entries} that ${node.id} has not applied, which may hold acknowledged writes.`];
 }
 
 /** While the node with the newer data is down, `recover` would be advised for an old disk. */
 function recoverFromAccuser(cluster: ClusterStatus, halt: Halt | undefined): readonly RemedyStep[] {
   const accuser = cluster.nodes.find(({ id }) => id === halt?.peer);
-  return accuser === undefined || isReporting(accuser) ? recoverFromLostDisks(cluster) : [startNodes(cluster, [accuser.id])];
+  if (accuser === undefined || isReporting(accuser)) return recoverFromLostDisks(cluster);
+  // A node that is paused or cannot be reached has a finding with its own remedy.
+  return accuser.state === 'down' && accuser.unknown === undefined ? [startNodes(cluster, [accuser.id])] : [];
 }
 
 /** One intact disk beside two restored ones looks like a rehearsal's folder beside two intact ones, so the operator chooses. */
 function trustOutdated(cluster: ClusterStatus, halt: Halt | undefined): readonly RemedyStep[] {
   if (halt?.cause !== 'older-disk') return [];
   const ids = cluster.nodes.filter(({ status }) => status?.halted?.cause === 'older-disk').map(({ id }) => id);
-  return [{ ...runCommand('trust', ids.join(',')), when: `instead, if the folder of ${halt.peer} is the wrong one or is lost` }];
+  const when = `instead, if the folder of ${halt.peer} is the wrong one or is lost (this loses the writes that only ${halt.peer} has)`;
+  return [{ ...runCommand('trust', ids.join(',')), when }];
 }
 
 /**
@@ -151,11 +157,14 @@ function describeOtherHistory(cluster: ClusterStatus, { id }: ReportingNode): Fi
     text: `${id} does not serve: its disk is from another history of the cluster, such as a rehearsal on a copy.`,
     evidence: [
       `${id} and the leader ${cluster.leader} cannot connect, since one of them refuses the disk of the other.`,
-      ...cluster.nodes.filter((node) => node.id === id || node.id === cluster.leader).map(describeData),
+      ...cluster.nodes.filter((node) => node.id === id || node.id === cluster.leader).flatMap(describeData),
     ],
     remedy: [
       onMachines(cluster, [id], 'stop the node, put its own data folder back, and start it again'),
-      ...[backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when: 'if that folder is lost' })),
+      ...[backUp(id), ...refillNodes(cluster, [id])].map((step) => ({
+        ...step,
+        when: 'if that folder is lost, or you chose the other disks with trust',
+      })),
     ],
   };
 }

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import {
   describeApplyBacklog,
+  explainHalts,
   findBestElectionCandidate,
   isServingLeader,
   ProgressDeadline,
@@ -116,4 +117,13 @@ it('warns of nodes whose open files allow few connections, but not of a limit th
   const fine = [node('n2', 80, 'files'), node('n3', 1, 'setting')];
   expect(warnOfFewFiles(fine)).toBeUndefined();
   expect(warnOfFewFiles([node('n1', 1, 'files'), ...fine])).toContain('allows only 1 connection on n1. Raise it');
+});
+
+it('names the halted nodes of a failed start, and advises restarting only those that the start stops', () => {
+  const statuses = [fakeStatus(n1, { halted: { cause: 'older-disk', detail: 'n1 does not serve.' } }), fakeStatus(n2)];
+  expect(explainHalts('/clusters/demo', statuses, ['n2', 'n3'])).toMatch(
+    /n1 does not serve\..*fault restart n2,n3 --cluster demo.*doctor --cluster demo/s,
+  );
+  expect(explainHalts('/clusters/demo', statuses, [])).not.toContain('restart');
+  expect(explainHalts('/clusters/demo', [fakeStatus(n2)], ['n2'])).toBe('');
 });

@@ -1,10 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../../../src/base/brand.ts';
+import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
+import { diagnoseFailure } from '../../../../src/ops/commands/remedy.ts';
 import type { Halt } from '../../../../src/store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakePeer, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
+import { contextOf, fakeCluster } from '../../commands/fake-cluster.ts';
 
 const remote: ClusterStatus = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod' };
 
@@ -58,6 +62,34 @@ describe('a halted node', () => {
   });
 });
 
+describe('a majority of old disks', () => {
+  const older = { cause: 'older-disk', peer: asNodeId('n1') } as const;
+  const cluster = { ...halt(halt(remote, 'n2', older), 'n3', older), leader: null };
+
+  it('is compared with a warning where a node has not applied its whole log', () => {
+    const rebooted = withNode(cluster, 'n1', {}, { appliedIndex: asLogIndex(5), lastIndex: asLogIndex(6) });
+    const { evidence = [] } = examine(rebooted).find(({ kind }) => kind === 'halted') ?? {};
+    expect(evidence.filter((line) => line.includes('not applied'))).toEqual([expect.stringMatching(/1 log entry that n1 has/)]);
+  });
+
+  it.each([
+    ['down', /^restart n1; instead/],
+    ['paused', /^resume n1; instead/],
+  ] as const)('is trusted only as the last choice while the intact node is %s', (state, first) => {
+    const [outage] = examine(withNode({ ...cluster, dir: '/clusters/demo' }, 'n1', { state }, null));
+    expect(outage?.fix).toMatch(first);
+    expect(outage?.fix).toMatch(/loses the writes that only n1 has.*trust n2,n3$/);
+  });
+
+  it('is named by a failed request, which leaves the choice to doctor', async () => {
+    const hint = await diagnoseFailure(
+      new RpcError('NO_QUORUM'),
+      contextOf(fakeCluster(cluster), { commands: COMMAND_REGISTRY }),
+    );
+    expect(hint).toMatch(/ n2 and n3 do not serve because of their disks\. Next: doctor$/);
+  });
+});
+
 describe('the cause of a failed connection', () => {
   // The bug: a node on the folder of a long rehearsal was reported as cut off, and doctor exited 0.
   it('is another history if the leader refuses a disk whose node does not halt', () => {
@@ -74,6 +106,7 @@ describe('the cause of a failed connection', () => {
     const links = remote.nodes[2]?.status?.links.map((link) => ({ ...link, refusedCopy })) ?? [];
     const cluster = withNode(withLinksToN3(remote, { connected: false }), 'n3', {}, { leader: null, links });
     expect(examine(cluster)).toMatchObject([{ nodes: ['n3'], text: expect.stringContaining('another history') }]);
+    expect(examine(cluster)[0]?.fix).toMatch(/with trust: .*backup n3.backup/);
   });
 
   it('is a copy if peers refuse one, with both addresses', () => {
