@@ -13,6 +13,7 @@ export const LOADERS: Loaders = {
   renew: async () => (await import('../ops/manage/sync.ts')).runRenew,
   env: async () => (await import('../ops/manage/etcd-access.ts')).runEnv,
   certificate: async () => (await import('../ops/manage/etcd-access.ts')).runCertificate,
+  token: async () => (await import('../ops/manage/token.ts')).runToken,
   attach: async () => (await import('../console/launch/attach.ts')).runAttachCommand,
   node: async () => (await import('./node.ts')).runNodeServerCommand,
   guard: async () => (await import('./node.ts')).runGuardCommand,

@@ -158,7 +158,7 @@ const FIVE_NODES: Scene = {
   isCostly: true,
   steps: [
     { lines: /^start 3 --etcd-api/ },
-    { lines: /^env\b|^certificate / },
+    { lines: /^env\b|^certificate |^token / },
     {
       lines: /^start\b/,
       before: `

@@ -44,7 +44,7 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
     return [...fitRow(left, room, glyphs.ellipsis), span(' '), ...right].map((each) => ({ ...each, style: 'band' }));
   }
   const right = width < 80 ? label : [...faults, ...label];
-  const parts = [...broken, ...alarmPart(state), ...summaryParts(state, glyphs)];
+  const parts = [...broken, ...alarmPart(state), ...readablePart(state), ...summaryParts(state, glyphs)];
   const missing = rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 - width;
   // The rate loses its noun if the last part fits then.
   const isTight = missing > 0 && missing <= RATE_NOUN.length;
@@ -52,6 +52,12 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   for (const part of isTight ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s'))) : parts)
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   return spread(line, right, width, glyphs.ellipsis);
+}
+
+/** Names the keys that a limited token can see. */
+function readablePart({ status }: State): Row {
+  const prefixes = new Set(status.limitedToken?.rules.map(({ prefix }) => prefix) ?? ['']);
+  return prefixes.has('') ? [] : [span(`only ${sanitizeUntrustedText([...prefixes].join(' '), 24)}`, 'warn')];
 }
 
 function summaryParts(state: State, glyphs: Glyphs): Row {

@@ -141,6 +141,8 @@ async function replayChanges(
   } catch (error) {
     // The cluster has no watches, as in virtual time.
     if (error instanceof ClusterError) return new Map();
+    // A limited token may not watch all keys.
+    if (error instanceof RpcError && error.kind === 'FORBIDDEN') return new Map();
     if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
     const next = Math.max(query.fromRevision, error.data.compactedBelow ?? revision) + 1;
     return next > revision ? new Map() : replayChanges(kv, { node, revision, known: null }, onChange, next);

@@ -14,6 +14,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
+import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -45,6 +46,9 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
+    const limited = describeReadablePart(driver.status().limitedToken);
+    if (limited !== null)
+      throw new UsageError(`a backup needs all keys, but ${limited}`, { next: 'use another token, or export' });
     const from = flags.from === null ? null : findSource(driver, flags.from);
     const target = await openExportTarget(path, io.out, interrupt.signal);
     const { kv, dialect, snapshots } = driver;

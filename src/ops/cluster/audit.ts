@@ -4,11 +4,11 @@ import { RpcError } from '../../base/errors.ts';
 import type { AdminRpcMethodResults } from '../../client/admin-results.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
-import { parseAccessTokens } from '../../store/node/config/access-tokens.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import type { ClusterAudit, ClusterStatus, OwnNode } from './driver.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
-import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile, TOKEN_ROLES } from './files/operator-folder.ts';
+import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
+import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
 import { inspectOwnDisk } from './own-disk.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
@@ -62,9 +62,7 @@ async function fetchCredentials(
 /** Leaves out a file that is missing or damaged. The nodes are then compared only with each other. */
 async function readFolderCredentials(dir: string): Promise<readonly CredentialFingerprint[]> {
   const files = await Promise.allSettled([
-    ...TOKEN_ROLES.map(async (role) =>
-      fingerprintTokens(parseAccessTokens(await readOperatorFile(paths.token(dir, role)), role)),
-    ),
+    ...TOKEN_KINDS.map(async (kind) => fingerprintTokens((await loadTokenFile(dir, kind)).tokens)),
     readOperatorFile(paths.authority(dir)).then((pem) => fingerprintAuthorities(pem)),
   ]);
   return files.flatMap((file) => (file.status === 'fulfilled' ? file.value : []));

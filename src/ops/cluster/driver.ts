@@ -8,6 +8,7 @@ import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
 import type { KvClient, Written } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
@@ -176,6 +177,8 @@ export interface ClusterStatus {
   readonly deployment?: Deployment | undefined;
   /** The life of the cluster that this folder has used. */
   readonly expectedLife?: string;
+  /** The token of this program when it connected, if that is a limited one. */
+  readonly limitedToken?: NamedRules;
   readonly nodes: readonly ObservedNode[];
   /** The node that leads in the highest known term, if it is up; null if no such node is known. */
   readonly leader: NodeId | null;

@@ -38,6 +38,7 @@ import { refillNodeFromLeader } from './launch/refill.ts';
 import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
+import { limitToReadableKeys, readReadableUsage } from './readable-keys.ts';
 import { trustDisks } from './trust-disks.ts';
 import { ClusterWatch } from './watch/cluster-watch.ts';
 import { LiveChecks } from './watch/live-checks.ts';
@@ -106,7 +107,7 @@ export class NativeDriver implements ClusterDriver {
       logRows: this.logRows,
       onBreach: (text) => this.#watch.breach(text),
     });
-    this.kv = watch ? this.#checks.watched(client) : client;
+    this.kv = limitToReadableKeys(watch ? this.#checks.watched(client) : client, start.limitedToken);
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
@@ -196,7 +197,9 @@ export class NativeDriver implements ClusterDriver {
 
   readonly usage = async (prefix: string, { separators }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();
-    return readUsage(this.#client, this.status(), leader, prefix, separators);
+    return readReadableUsage(this.status().limitedToken, { parent: prefix, separators }, (part) =>
+      readUsage(this.#client, this.status(), leader, part, separators),
+    );
   };
 
   readonly clients = (): Promise<ClientList> => listClients(this.#client, this.status());

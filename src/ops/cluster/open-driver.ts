@@ -13,6 +13,7 @@ import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
 import { asOperator, dialNode, withAdminFallback } from '../../client/dial.ts';
 import { withOneLife } from '../../client/life.ts';
+import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
@@ -167,7 +168,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const client = new ClusterClient({ ...shared, token });
   const admin = new ClusterClient({ ...shared, token: adminToken });
   driver = new NativeDriver({
-    start: { ...start, dir: null, operatorDir, ...defined({ deployment, expectedLife }) },
+    start: { ...start, dir: null, operatorDir, ...defined({ deployment, expectedLife, limitedToken: first?.limitedToken }) },
     client,
     local: null,
     remote: {
@@ -209,6 +210,7 @@ interface NodeIdentity {
   readonly cluster: string;
   readonly clusterId: string | undefined;
   readonly life: string | undefined;
+  readonly limitedToken: NamedRules | undefined;
   /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
   readonly members: readonly MemberAddress[];
 }
@@ -239,11 +241,19 @@ async function identify(
     const connection = await dial({ ...to, onNotification: () => {}, onClose: () => {} });
     try {
       const status = parseRpcResult('node.status', await connection.request('node.status', {}, to.timeoutMs));
-      const members = await connection
+      const { members, limitedToken } = await connection
         .request('cluster.members', {}, to.timeoutMs)
-        .then((answer) => parseRpcResult('cluster.members', answer).members)
-        .catch(() => []);
-      return { id: status.id, url: to.url, cluster: status.cluster, clusterId: connection.clusterId, life: status.life, members };
+        .then((answer) => parseRpcResult('cluster.members', answer))
+        .catch(() => ({ members: [], limitedToken: undefined }));
+      return {
+        id: status.id,
+        url: to.url,
+        cluster: status.cluster,
+        clusterId: connection.clusterId,
+        life: status.life,
+        members,
+        limitedToken,
+      };
     } finally {
       connection.close();
     }

@@ -35,6 +35,7 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'etcd-login': 'give a user of etcd and its password: --user NAME --password-file FILE',
   'etcd-permission':
     'name a key or a prefix that the roles of this user cover, or use another --user; maintenance needs the role root',
+  'limited-token': 'stay within the rules of this token, or use another one',
   'etcd-corrupt': 'doctor says which member has different data',
   'client-limit': 'close unused clients and watches, or raise the limit; doctor says how',
   'cluster-stopped': 'to use another cluster, add --cluster NAME; raftkv-tui ls lists them',

@@ -13,7 +13,7 @@ const REASONS: Partial<Record<ErrorKind, string>> = {
   STORAGE_FULL:
     "The leader's disk is full, or the data has reached a limit. It accepts only reads and deletes until there is free space or a new leader. Nothing was done.",
   UNAUTHENTICATED: 'The token does not belong to this cluster. Nothing was done.',
-  FORBIDDEN: 'This needs the admin token, or the node belongs to another cluster. Nothing was done.',
+  FORBIDDEN: 'This needs the admin token or a token with other rules, or the node belongs to another cluster. Nothing was done.',
   TOO_LARGE: 'A key is limited to 1,024 bytes and a value to 1 MiB. Nothing was done.',
   LEASE_NOT_FOUND: 'The lease was revoked or has expired, and its keys were deleted. Nothing was done.',
   SHUTTING_DOWN: 'The node is shutting down. Nothing was done; another node will answer.',

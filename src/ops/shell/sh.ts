@@ -3,6 +3,7 @@
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
+import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
@@ -23,6 +24,8 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
   try {
     await driver.refresh(1_000);
     if (interactive) {
+      const limited = describeReadablePart(driver.status().limitedToken);
+      if (limited !== null) io.err.write(`${escapeForTerminal(limited)}\n`);
       const { ShellSession } = await import('./shell-session.ts');
       return await new ShellSession(io, globals, driver, shellHistoryPath(io.env)).run();
     }

@@ -13,6 +13,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
+import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import { EXPORT_FORMATS } from '../commands/programs/data.ts';
 import { describeWriteError, expandHome } from '../commands/typed-path.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -47,7 +48,8 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
-    const notes = notesOf(leased, oversized);
+    const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
+    const notes = [...notesOf(leased, oversized), ...(limited === null ? [] : [limited])];
     const json = {
       exported: keys,
       file: path,
@@ -57,6 +59,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       rate,
       ...(leased === 0 ? {} : { leased }),
       ...(oversized === 0 ? {} : { oversized }),
+      ...(limited === null ? {} : { limited }),
     };
     if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
     else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));

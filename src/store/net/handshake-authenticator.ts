@@ -7,6 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import { judgePeer } from '../raft/members/admission.ts';
+import type { TokenLimits } from './access/token-limits.ts';
 import { CLIENT_NAME_HEADER, LIFE_HEADER, nameClient } from './clients/client-name.ts';
 import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-messages.ts';
 import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
@@ -17,6 +18,8 @@ export interface AccessToken {
   readonly role: 'client' | 'admin' | 'peer';
   readonly token: string;
   readonly name: string;
+  /** Absent for a token with all rights of its role. */
+  readonly limits?: TokenLimits;
 }
 
 export interface ClientIdentity {
@@ -24,6 +27,7 @@ export interface ClientIdentity {
   readonly name: string;
   /** The value of LIFE_HEADER. */
   readonly life?: string;
+  readonly limits?: TokenLimits;
 }
 
 export type AuthenticatedCaller = ClientIdentity | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
@@ -120,6 +124,10 @@ export class HandshakeAuthenticator {
     return this.#tokenOf(authorization)?.name ?? null;
   }
 
+  limitsOf(authorization: string | undefined): TokenLimits | undefined {
+    return this.#tokenOf(authorization)?.limits;
+  }
+
   /** Replaces the peers and host names that this node accepts in new handshakes. Open connections stay open. */
   replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
     this.#members = members;
@@ -131,11 +139,11 @@ export class HandshakeAuthenticator {
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
     if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
-    const { role } = token;
+    const { limits, role } = token;
     if (role === 'peer') return this.#checkPeer(request);
     const name = nameClient(token, request.headers[CLIENT_NAME_HEADER]);
     const life = request.headers[LIFE_HEADER];
-    return { ok: true, identity: { role, name, ...(typeof life === 'string' && { life }) } };
+    return { ok: true, identity: { role, name, ...(limits && { limits }), ...(typeof life === 'string' && { life }) } };
   }
 
   /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */

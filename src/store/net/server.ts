@@ -117,7 +117,7 @@ export class NodeWebSocketServer {
     return this.#port;
   }
 
-  get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'> {
+  get authenticator(): Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'limitsOf' | 'judgePage'> {
     return this.#handshake;
   }
 
@@ -139,12 +139,14 @@ export class NodeWebSocketServer {
     this.#handshake.replaceMembers(members, [...hostNames, this.#listenName]);
   }
 
-  /** Replaces the access tokens and certificates of this node, and ends the connections of tokens that have lost their role. */
+  /** Replaces the access tokens and certificates of this node, and ends the connections of tokens whose rights have changed. */
   replaceCredentials(tokens: readonly AccessToken[], tls: TlsCredentials | null): void {
     this.#handshake.replaceTokens(tokens);
     for (const [socket, { identity, authorization }] of this.#open) {
-      if (this.#handshake.roleOf(authorization) === identity.role) continue;
-      this.#options.log('info', 'connection closed: its token was removed', { ...identity });
+      const { limits, ...caller } = { limits: undefined, ...identity };
+      const hasRole = this.#handshake.roleOf(authorization) === identity.role;
+      if (hasRole && this.#handshake.limitsOf(authorization)?.version === limits?.version) continue;
+      this.#options.log('info', `connection closed: its token ${hasRole ? 'has other rules' : 'was removed'}`, caller);
       // During a closing handshake, the other end could still send calls.
       socket.terminate();
     }

@@ -1,4 +1,6 @@
 import { InvariantViolation } from '../../base/assert.ts';
+import { LimitedCalls } from '../net/access/limited-calls.ts';
+import type { TokenLimits } from '../net/access/token-limits.ts';
 import { createPublicRpcHandlers } from '../net/api/client-api.ts';
 import { Forwarder } from '../net/api/forwarder.ts';
 import { ReadPacer } from '../net/api/read-pacer.ts';
@@ -38,6 +40,7 @@ export class ClientSide {
     readonly admin: ReplicaService;
     readonly watches: WatchRegistry;
   };
+  readonly #limitedCalls = new WeakMap<TokenLimits, LimitedCalls>();
   #etcd: EtcdPort | null = null;
 
   constructor(
@@ -74,7 +77,7 @@ export class ClientSide {
   }
 
   serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmission): void {
-    const { life, name, role } = identity;
+    const { life, limits, name, role } = identity;
     const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
     // Faults are healed with the admin token, so they never affect it here.
     const link = isInternal ? undefined : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
@@ -83,7 +86,7 @@ export class ClientSide {
       role,
       link,
       callerName: name,
-      handlers: this.#peerSide.guard.life.guard(this.handlers, life),
+      handlers: this.#peerSide.guard.life.guard(limits === undefined ? this.handlers : this.#limitHandlers(limits), life),
       admission,
       pollMs: this.#context.limits.connections.pollMs,
       log: this.#context.wireLog,
@@ -153,6 +156,15 @@ export class ClientSide {
         trustDisk: () => this.#peerSide.guard.trust(),
       }),
     );
+  }
+
+  #limitHandlers(limits: TokenLimits): ReadonlyMap<string, RpcHandler> {
+    const randomHex = (bytes: number): string => this.#context.host.randomHex(bytes);
+    const calls =
+      this.#limitedCalls.get(limits) ??
+      new LimitedCalls(limits, { handlers: this.handlers, service: this.#api.service, randomHex });
+    this.#limitedCalls.set(limits, calls);
+    return calls.handlers;
   }
 
   #createForwarder(): Forwarder {

@@ -31,6 +31,11 @@ export const LEASE_METHOD_SPECS = {
           .min(LIMITS.minLeaseTtlMs)
           .max(LIMITS.maxLeaseTtlMs)
           .describe('Time to live: the lease expires this long after the last keep-alive.'),
+        alias: z
+          .string()
+          .regex(/^[5-8]\d{18}$/)
+          .optional()
+          .describe('Set by the node that receives the call of a limited token.'),
       }),
     result: () =>
       z.object({

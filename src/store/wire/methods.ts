@@ -286,7 +286,7 @@ export const RPC_METHODS = {
       z.object({
         credentials: z.array(
           z.object({
-            kind: z.enum(['client', 'admin', 'peer', 'authority', 'etcd-authority']),
+            kind: z.enum(['client', 'admin', 'peer', 'limited', 'authority', 'etcd-authority']),
             name: z.string(),
             fingerprint: z
               .string()
@@ -360,6 +360,10 @@ export const RPC_METHODS = {
           .number()
           .optional()
           .describe('The least time that a client should leave between background calls. It grows with the connections.'),
+        limitedToken: z
+          .object({ name: z.string(), rules: z.array(z.object({ right: z.enum(['read', 'write']), prefix: z.string() })) })
+          .optional()
+          .describe("The caller's token, if it is a limited one."),
       }),
     role: 'client',
     summary: 'Lists the members of the cluster with the urls at which this node reaches them.',

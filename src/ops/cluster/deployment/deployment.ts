@@ -45,10 +45,13 @@ export function describeImageBuild(deployment: Deployment | null, image = defaul
 export function deploymentFiles(
   deployment: Deployment | null,
   configs: readonly NodeConfig[],
-  image = defaultImage(),
+  {
+    image = defaultImage(),
+    hasLimitedTokens = false,
+  }: { readonly image?: string | undefined; readonly hasLimitedTokens?: boolean },
 ): readonly DeploymentFile[] {
   if (deployment === null) return [];
-  if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment.namespace);
+  if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment.namespace, hasLimitedTokens);
   return deployment.platform === 'compose' ? composeFiles({ configs, image }) : systemdFiles({ configs, image });
 }
 

@@ -4,6 +4,7 @@
  */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
+import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
@@ -41,13 +42,18 @@ export function serviceNames({ name, namespace }: StatefulSetName): readonly str
   return ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map((suffix) => name + suffix);
 }
 
-export function kubernetesFiles({ configs, image }: DeploymentPlan, namespace: string): readonly DeploymentFile[] {
+export function kubernetesFiles(
+  { configs, image }: DeploymentPlan,
+  namespace: string,
+  hasLimitedTokens: boolean,
+): readonly DeploymentFile[] {
   const [config] = configs;
   if (config === undefined) return [];
   const set = { name: config.clusterName, namespace };
+  const sharedFiles = hasLimitedTokens ? [...SHARED_FILES, LIMITED_TOKEN_FILE] : SHARED_FILES;
   return [
     { path: 'kubernetes.yaml', text: objects(set, config, image), isEditable: true },
-    { path: 'kustomization.yaml', text: kustomization(set, config), isEditable: false },
+    { path: 'kustomization.yaml', text: kustomization(set, config, sharedFiles), isEditable: false },
   ];
 }
 
@@ -66,12 +72,12 @@ function firstOrdinal(set: StatefulSetName, members: NodeConfig['members']): num
   );
 }
 
-function kustomization(set: StatefulSetName, { members }: NodeConfig): string {
+function kustomization(set: StatefulSetName, { members }: NodeConfig, sharedFiles: readonly string[]): string {
   const { name, namespace } = set;
   const ids = members.map(({ id }) => id);
-  const sources = [...SHARED_FILES, ...ids.flatMap((id) => OWN_FILES.map((file) => `${id}.${file}=${id}/${file}`))];
+  const sources = [...sharedFiles, ...ids.flatMap((id) => OWN_FILES.map((file) => `${id}.${file}=${id}/${file}`))];
   const items = ids.flatMap((id) => [
-    ...SHARED_FILES.map((file) => `{ key: ${file}, path: ${id}/${file} }`),
+    ...sharedFiles.map((file) => `{ key: ${file}, path: ${id}/${file} }`),
     ...OWN_FILES.map((file) => `{ key: ${id}.${file}, path: ${id}/${file} }`),
   ]);
   return `${REWRITTEN}

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
+import { LIMITED_TOKEN_FILE, MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
 import type { ClusterConfig } from './file-schemas.ts';
@@ -133,6 +133,7 @@ const byNumber = (one: string, other: string): number => one.localeCompare(other
 
 /** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */
 export async function replaceClusterIdentity(dir: string, config: ClusterConfig): Promise<void> {
+  await rm(join(dir, LIMITED_TOKEN_FILE), { force: true });
   await Promise.all(
     ROLES.map((role) => replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true })),
   );

@@ -5,8 +5,8 @@
 import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
-import { parseAccessTokens } from '../../../store/node/config/access-tokens.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
+import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
@@ -14,7 +14,6 @@ import type { MemberStatus } from '../../../store/replica/status.ts';
 import { deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
-import type { AccessTokenRole } from './directory.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
 import { applySettings, type FolderSettings, readFolderSettings } from './folder-settings.ts';
 import { machineOf } from './machine-address.ts';
@@ -25,9 +24,9 @@ import {
   encodeSettingsRecord,
   operatorFolderPaths as paths,
   readOperatorFile,
-  TOKEN_ROLES,
 } from './operator-folder.ts';
 import { fileStamp, fsyncDir, readPrivateFile, replacePrivateFile } from './private-files.ts';
+import { loadTokenFile, TOKEN_KINDS } from './token-files.ts';
 
 export interface UpdateOptions {
   /** The node that is about to be set up. The update fails unless its folder can be completed. */
@@ -85,7 +84,7 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
   const changes = await planConfigs(source, members);
   const writes = await Promise.all(changes.map((change) => planNode(source, change)));
   const configs = access.members.flatMap(({ id }) => changes.find(({ member }) => member.id === id)?.config ?? []);
-  const files = deploymentFiles(deployment, configs);
+  const files = deploymentFiles(deployment, configs, { hasLimitedTokens: existsSync(join(dir, LIMITED_TOKEN_FILE)) });
   const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(source) : [];
   const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
@@ -127,9 +126,8 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
       `${member.id} could not start with the settings in ${paths.access(dir)}, so nothing was changed: ${configError}`,
     );
   const files = await planCertificate(source, change, isTarget || found === null);
-  for (const role of TOKEN_ROLES) {
-    if (isTarget || found === null || source.copiesTokens === true) files.set(`${role}.token`, await readTokens(dir, role));
-  }
+  if (isTarget || found === null || source.copiesTokens === true)
+    for (const [name, text] of await readTokens(dir, folder)) files.set(name, text);
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
     source.renews !== true && (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
@@ -149,24 +147,26 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
 async function describeChangedTokens({ access: { members }, deployment, dir }: Source): Promise<readonly string[]> {
   const step = describeDelivery(deployment, dir) ?? 'copy it to each machine';
   const notes: string[] = [];
-  for (const role of TOKEN_ROLES) {
-    const source = await readTokens(dir, role);
-    const copies = await Promise.all(members.map(({ id }) => read(paths.token(paths.node(dir, id), role)).catch(() => null)));
-    if (copies.some((copy) => copy !== null && copy !== source)) notes.push(`${role}.token has changed: ${step}.`);
+  for (const kind of TOKEN_KINDS) {
+    const { text } = await loadTokenFile(dir, kind);
+    const copies = await Promise.all(members.map(({ id }) => read(join(paths.node(dir, id), `${kind}.token`)).catch(() => null)));
+    const ifMissing = kind === 'limited' ? '' : text;
+    if (copies.some((copy) => (copy ?? ifMissing) !== text)) notes.push(`${kind}.token has changed: ${step}.`);
   }
   return notes;
 }
 
-/** A node refuses a file with a bad line, and keeps the tokens that it has, revoked ones too. */
-async function readTokens(dir: string, role: AccessTokenRole): Promise<string> {
-  const path = paths.token(dir, role);
-  const text = await readOperatorFile(path);
-  try {
-    parseAccessTokens(text, role);
-  } catch (error) {
-    throw new ClusterError(`${path} ${errorMessageOf(error)}, so nothing was changed. Make a token with: openssl rand -hex 32`);
+/**
+ * The token files for a node's folder. They are checked here, because a node refuses a file with a bad line, and keeps revoked tokens.
+ * If limited.token was deleted, its copy is emptied: copying a folder to a machine deletes no file there.
+ */
+async function readTokens(dir: string, folder: string): Promise<ReadonlyMap<string, string>> {
+  const files = new Map<string, string>();
+  for (const kind of TOKEN_KINDS) {
+    const { text } = await loadTokenFile(dir, kind);
+    if (text !== '' || existsSync(join(folder, `${kind}.token`))) files.set(`${kind}.token`, text);
   }
-  return text;
+  return files;
 }
 
 async function readConfig({ dir, access, ca }: Source, id: string): Promise<NodeConfig | null> {

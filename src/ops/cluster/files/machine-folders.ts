@@ -79,7 +79,7 @@ export async function createMachineFolders(options: MachineFoldersOptions): Prom
     const problem = findConfigProblem(config);
     if (problem !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
   }
-  const files = deploymentFiles(options.deployment ?? null, configs, options.image);
+  const files = deploymentFiles(options.deployment ?? null, configs, { image: options.image });
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
   const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);

@@ -1,5 +1,6 @@
 /** Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are called once per turn. */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
+import type { NamedRules } from '../../../store/net/access/key-rights.ts';
 import type { ActiveFault, ClusterStatus, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
 
 export interface ClusterNameAndNodes {
@@ -8,6 +9,7 @@ export interface ClusterNameAndNodes {
   readonly operatorDir?: string | undefined;
   readonly deployment?: ClusterStatus['deployment'];
   readonly expectedLife?: string;
+  readonly limitedToken?: NamedRules;
   readonly nodes: readonly { readonly id: NodeId; readonly url: string }[];
 }
 

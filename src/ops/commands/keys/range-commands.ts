@@ -13,6 +13,7 @@ import { type CommandContext, type CommandResult, type CommandResultTable, defin
 import { CALL_FLAGS, CONSISTENCY_FLAG, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
+import { noteReadablePart } from './readable-part.ts';
 import { keyValueToJson } from './value-json.ts';
 
 const DEFAULT_ROWS = LIMITS.rangeRows;
@@ -98,11 +99,18 @@ async function listRange(
   const { kvs, count, more, revision } = await retryReadWhenCompacted(() => rowsOf(driver.kv, query, options));
   const json = { kvs: kvs.map(keyValueToJson), count, more: query.countOnly === true ? false : more, revision };
   const trailer = `rev ${revision}  ${elapsedSince(started)}`;
-  if (query.countOnly === true) return { lines: [`(integer) ${count}`], raw: `${count}\n`, json, exit: 0, trailer };
+  if (query.countOnly === true)
+    return noteReadablePart(driver, query.prefix ?? '', {
+      lines: [`(integer) ${count}`],
+      raw: `${count}\n`,
+      json,
+      exit: 0,
+      trailer,
+    });
   const raw = kvs.map((kv) => `${formatTsvRow(fieldsOf(kv, columns))}\n`).join('');
   const left = more ? `${count - kvs.length} more: raise --limit, or start at the last key` : '';
   const isCut = more && limit === null;
-  return {
+  return noteReadablePart(driver, query.prefix ?? '', {
     lines: formatRangeLines(kvs, columns),
     raw,
     json,
@@ -110,7 +118,7 @@ async function listRange(
     table: buildKeyValueTable(kvs, columns),
     trailer: [`${kvs.length} of ${count}`, left, trailer].filter(Boolean).join('  '),
     ...(isCut ? { notice: `the first ${kvs.length} of ${count} keys; --limit 0 lists all` } : {}),
-  };
+  });
 }
 
 async function rowsOf(kv: KvClient, query: Partial<RangeQuery>, options: ReadOptions): Promise<RangeResult> {

@@ -10,6 +10,7 @@ import { getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts'
 import { flag } from '../flag.ts';
 import { formatCommand } from './change/advice.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
+import { noteReadablePart } from './readable-part.ts';
 
 const CONTEXT_UNITS = 24;
 
@@ -58,7 +59,7 @@ export const SEARCH_COMMAND = defineCommand({
     const words = matches.length === 0 && context.isInteractive ? toValueSearch(getRequiredArgument(args, 'text')) : null;
     const offer =
       words === null ? [] : [`A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`];
-    return {
+    return noteReadablePart(context.driver, prefix, {
       lines: lines.length === 0 ? ['(no match)', ...offer] : lines,
       raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
       json: { matches, searched, more, revision },
@@ -66,7 +67,7 @@ export const SEARCH_COMMAND = defineCommand({
       exit: matches.length === 0 ? 3 : 0,
       trailer: more ? notice : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
       ...(more && { notice }),
-    };
+    });
   },
 });
 

@@ -8,6 +8,7 @@ import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wordin
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
 import { defineCommand } from '../command.ts';
+import { noteReadablePart } from './readable-part.ts';
 
 export const PREFIX_USAGE_COMMAND = defineCommand({
   name: 'usage',
@@ -20,7 +21,11 @@ export const PREFIX_USAGE_COMMAND = defineCommand({
     if (driver.usage === undefined) throw new UsageError('usage needs a running cluster', { next: 'attach to one' });
     const prefix = args.values.get('prefix') ?? '';
     const report = await driver.usage(prefix, { needsBytes: true, signal });
-    return { lines: formatUsage(report, prefix, wall ?? Date.now()), json: { prefix, ...report }, exit: 0 };
+    return noteReadablePart(driver, prefix, {
+      lines: formatUsage(report, prefix, wall ?? Date.now()),
+      json: { prefix, ...report },
+      exit: 0,
+    });
   },
 });
 

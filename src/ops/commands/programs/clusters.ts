@@ -94,6 +94,28 @@ export const CLUSTER_PROGRAMS = [
     examples: ['certificate kube-apiserver', 'certificate patroni --cluster ./prod --out tls'],
     effect: 'reads',
   }),
+  program('token', {
+    cluster: 'folder',
+    params: [
+      { ...param('[action]', 'ls (default), add or remove'), kind: 'choice', choices: ['ls', 'add', 'remove'] },
+      param('[name]', 'the application or person that uses the token'),
+    ],
+    group: 'clusters',
+    summary: 'List, add or remove tokens. A new token can access all keys, unless it gets --read or --write.',
+    flags: {
+      read: flag.list("allow reading the keys with this prefix, or all keys with ''; may be repeated", 'prefix'),
+      write: flag.list('allow reading and writing the keys with this prefix; may be repeated', 'prefix'),
+      role: flag.choice('the role of the token (default for a new one: client)', ['client', 'admin', 'peer']),
+      out: flag.file('write the new token to this file instead of printing it; nothing is overwritten'),
+    },
+    examples: [
+      'token add billing --write billing/ --read config/',
+      "token add dashboard --read '' --out dashboard.token",
+      'token ls',
+      'token remove billing',
+    ],
+    effect: ({ values }) => ((values.get('action') ?? 'ls') === 'ls' ? 'reads' : 'changes'),
+  }),
   program('attach', {
     cluster: 'any',
     params: [

@@ -102,6 +102,7 @@ const CREDENTIALS: Readonly<Record<Kind, { readonly noun: string; readonly actio
   client: { noun: 'client token', action: 'accept', file: 'client.token' },
   admin: { noun: 'admin token', action: 'accept', file: 'admin.token' },
   peer: { noun: 'peer token', action: 'accept', file: 'peer.token' },
+  limited: { noun: 'limited token', action: 'accept', file: 'limited.token' },
   authority: { noun: 'authority', action: 'trust', file: 'ca.crt' },
   'etcd-authority': { noun: 'authority of etcd clients', action: 'trust', file: 'the caFile of etcdApi.tls' },
 };
@@ -114,9 +115,11 @@ function compareCredentials(
 ): readonly Finding[] {
   const ofKind = (all: readonly CredentialFingerprint[] = []): readonly CredentialFingerprint[] =>
     all.filter((each) => each.kind === kind);
+  // A node or a folder may have no limited tokens. For the other kinds, an empty list means that they are unknown.
+  const mayBeEmpty = kind === 'limited';
   const nodes = cluster.nodes
     .map(({ id }) => ({ id, own: ofKind(audit.credentials.get(id)) }))
-    .filter(({ id, own }) => own.length > 0 && !explained.includes(id));
+    .filter(({ id, own }) => (own.length > 0 || (mayBeEmpty && audit.credentials.has(id))) && !explained.includes(id));
   const inFolder = ofKind(audit.folder?.credentials);
   const all = new Map([...nodes.flatMap(({ own }) => own), ...inFolder].map((each) => [each.fingerprint, each]));
   return [...all.values()].flatMap((credential) => {
@@ -124,7 +127,7 @@ function compareCredentials(
       own.some((each) => each.fingerprint === credential.fingerprint);
     const having = nodes.filter(({ own }) => isIn(own)).map(({ id }) => id);
     const lacking = nodes.filter(({ own }) => !isIn(own)).map(({ id }) => id);
-    const isInFolder = inFolder.length === 0 ? null : isIn(inFolder);
+    const isInFolder = inFolder.length === 0 && !(mayBeEmpty && audit.folder) ? null : isIn(inFolder);
     if (lacking.length === 0 && isInFolder !== false) return [];
     return [describeDifference(cluster, { credential, having, lacking, isInFolder })];
   });

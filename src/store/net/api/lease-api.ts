@@ -29,7 +29,12 @@ export function createLeaseRpcHandlers(
       const granted = await calls.write(
         'lease.grant',
         params,
-        { type: 'grant-lease', ttlMs: params.ttlMs, request: extractSessionRequestId(params) },
+        {
+          type: 'grant-lease',
+          ttlMs: params.ttlMs,
+          ...(params.alias !== undefined && { alias: params.alias }),
+          request: extractSessionRequestId(params),
+        },
         (reply) => {
           const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
           const alias = service.peek().leaseIds.all.get(lease)?.alias;

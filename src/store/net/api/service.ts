@@ -120,7 +120,7 @@ export interface ClientSummary {
 
 /** A token that a node accepts, or a certificate authority that it trusts. */
 export interface CredentialFingerprint {
-  readonly kind: 'client' | 'admin' | 'peer' | 'authority' | 'etcd-authority';
+  readonly kind: 'client' | 'admin' | 'peer' | 'limited' | 'authority' | 'etcd-authority';
   readonly name: string;
   readonly fingerprint: string;
 }

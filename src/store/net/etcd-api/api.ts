@@ -9,6 +9,7 @@ import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/service
 import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { WatchRegistry } from '../api/watch-registry.ts';
+import { AccessCheck } from './access-check.ts';
 import { type Call, timeLeftMs, waitsForTurn } from './call.ts';
 import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
 import type { EtcdConnection } from './connection.ts';
@@ -51,6 +52,7 @@ export class EtcdApi {
   readonly #cluster: EtcdCluster;
   readonly #locks: LockService;
   readonly #leader: LeaderRoute;
+  readonly #access: AccessCheck;
   readonly #open: OpenCalls;
   readonly streams: EtcdStreams;
   /** Calls and messages of streams since the start, by method. */
@@ -67,10 +69,12 @@ export class EtcdApi {
         this.#note(method, await this.#respond(method, request as never, call), call) as never,
     });
     this.#leader = new LeaderRoute(options);
+    this.#access = new AccessCheck(options.service, this.#leader, options.log);
     this.#open = new OpenCalls(options);
     this.streams = new EtcdStreams({
       service: options.service,
       watches: options.watches,
+      access: this.#access,
       open: this.#open,
       leader: this.#leader,
       locks: this.#locks,
@@ -154,7 +158,13 @@ export class EtcdApi {
     if (needsLeader && this.#service.leader() === null) throw etcdError('noLeader');
   }
 
-  async #respond(method: MethodName, request: never, call: Call): Promise<Response> {
+  #respond(method: MethodName, request: never, call: Call): Promise<Response> {
+    const { limits } = call.caller;
+    if (limits === undefined) return this.#dispatch(method, request, call);
+    return this.#access.run(limits, { method, request, call }, (checked) => this.#dispatch(method, checked, call));
+  }
+
+  async #dispatch(method: MethodName, request: never, call: Call): Promise<Response> {
     switch (method) {
       case 'Range':
         return this.#range(request, call);

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
 import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan-limits.ts';
+import type { TokenLimits } from '../access/token-limits.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import { ANONYMOUS, nameClient } from '../clients/client-name.ts';
 import type { ClientTable } from '../clients/client-table.ts';
@@ -17,10 +18,11 @@ export interface Caller {
   readonly role: 'client' | 'admin';
   /** The name of its token, or the common name of its certificate. */
   readonly name: string;
+  readonly limits?: TokenLimits;
 }
 
 export interface LoginRules {
-  readonly tokens: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf'>;
+  readonly tokens: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'limitsOf'>;
   readonly clients: Pick<ClientTable, 'join'>;
   readonly needsLogin: boolean;
   readonly needsTls: boolean;
@@ -225,13 +227,19 @@ export class EtcdConnection {
     if (known !== undefined) return known;
     const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
     if (role === null || role === 'peer') return null;
-    const caller = { role, name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role };
+    const limits = this.#rules.tokens.limitsOf(`Bearer ${token}`);
+    const caller = { role, ...(limits && { limits }), name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role };
     this.#tokens.set(token, caller);
     return caller;
   }
 
-  get hasRemovedToken(): boolean {
-    return [...this.#tokens].some(([token, { role }]) => this.#rules.tokens.roleOf(`Bearer ${token}`) !== role);
+  /** Whether a token that was accepted here has been removed, or has other rights. */
+  get hasOutdatedToken(): boolean {
+    const { tokens } = this.#rules;
+    return [...this.#tokens].some(
+      ([token, { limits, role }]) =>
+        tokens.roleOf(`Bearer ${token}`) !== role || tokens.limitsOf(`Bearer ${token}`)?.version !== limits?.version,
+    );
   }
 
   /**

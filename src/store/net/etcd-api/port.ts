@@ -32,7 +32,7 @@ export interface EtcdPortOptions extends EtcdApiOptions {
   /** Where clients reach this port. */
   readonly url: string;
   readonly tls: TlsCredentials | null;
-  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'judgePage'>;
+  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'limitsOf' | 'judgePage'>;
   readonly admission: CallAdmission;
   /** The pages of the node's first port. This port serves their `/metrics`. */
   readonly pages: HttpPageHandler;
@@ -131,7 +131,7 @@ export class EtcdPort {
   /** Call it after the authenticator has the new tokens. */
   replaceCredentials(tls: TlsCredentials | null): void {
     if (tls !== null) this.#tls?.setSecureContext(tls);
-    for (const connection of this.#connections.values()) if (connection.hasRemovedToken) connection.destroy();
+    for (const connection of this.#connections.values()) if (connection.hasOutdatedToken) connection.destroy();
   }
 
   /** Accepts no more connections, sends GOAWAY, and ends the streams. Other calls finish. */

@@ -5,6 +5,7 @@ import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { WatchRegistry } from '../api/watch-registry.ts';
+import type { AccessCheck } from './access-check.ts';
 import type { Call, Stream, StreamMethod } from './call.ts';
 import { toClientRequest } from './client-request.ts';
 import { etcdError, ownError } from './errors.ts';
@@ -21,6 +22,7 @@ const KEEP_ALIVES_AT_ONCE = 256;
 interface StreamParts {
   readonly service: NodeKvService;
   readonly watches: Pick<WatchRegistry, 'follow'>;
+  readonly access: AccessCheck;
   readonly open: OpenCalls;
   readonly leader: LeaderRoute;
   readonly locks: LockService;
@@ -76,6 +78,7 @@ export class EtcdStreams {
       await receiveMessage(call, 'Observe', request, () =>
         call.connection.admitMessage(async () => this.#parts.count('Observe', call)),
       );
+      if (!this.#parts.access.allows('Observe', request, call)) throw etcdError('denied');
       const send = (revision: number, kv: KeyValue): void => stream.send({ header: this.#parts.header(revision), kv });
       return this.#parts.locks.observe(request, call, ended, stream, send);
     }
@@ -133,7 +136,7 @@ export class EtcdStreams {
       await call.connection.admitMessage(async () => {
         this.#parts.count('Watch', call);
         await this.#parts.leader.begin();
-        if (isOpen()) watches.receive(request);
+        if (isOpen()) watches.receive(request, this.#parts.access.allows('Watch', request, call));
       });
       if (watches.owesProgress && !isAnswering) answerProgress().catch(reject);
       if (request.create_request?.progress_notify === true && !isNotifying) notifyProgress().catch(reject);

@@ -36,6 +36,7 @@ interface Watch {
 type SentChange = KeyChange | Pick<Extract<KeyChange, { type: 'put' }>, 'type' | 'kv' | 'previous'>;
 
 const NO_WATCH = -1;
+const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
 const FILTERS = { NOPUT: 'put', NODELETE: 'delete' } as const;
 
 export class WatchStream {
@@ -60,8 +61,8 @@ export class WatchStream {
     return this.#owesProgress;
   }
 
-  receive({ create_request, cancel_request, progress_request }: WatchRequest): void {
-    if (create_request !== undefined) this.#create(create_request);
+  receive({ create_request, cancel_request, progress_request }: WatchRequest, isAllowed = true): void {
+    if (create_request !== undefined) this.#create(create_request, isAllowed);
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id, {});
     else if (progress_request !== undefined) this.#owesProgress = true;
     this.answerProgress();
@@ -86,9 +87,9 @@ export class WatchStream {
     }
   }
 
-  #create(request: WatchCreateRequest): void {
+  #create(request: WatchCreateRequest, isAllowed: boolean): void {
     const { revision } = this.#service.peek();
-    const reason = this.#problemOf(request) ?? this.#open(request, revision);
+    const reason = isAllowed ? (this.#problemOf(request) ?? this.#open(request, revision)) : DENIED;
     if (reason !== null)
       this.#output.send(revision, { watch_id: NO_WATCH, created: true, canceled: true, cancel_reason: reason });
   }

@@ -9,8 +9,13 @@ const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE---
 
 const digest = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex').slice(0, FINGERPRINT_DIGITS);
 
+/** The fingerprint of a limited token also covers its rules. */
 export function fingerprintTokens(tokens: readonly AccessToken[]): readonly CredentialFingerprint[] {
-  return tokens.map(({ name, role, token }) => ({ kind: role, name: name ?? role, fingerprint: digest(token) }));
+  return tokens.map(({ limits, name, role, token }) => ({
+    kind: limits === undefined ? role : 'limited',
+    name: name ?? role,
+    fingerprint: digest(token + (limits?.version ?? '')),
+  }));
 }
 
 /** An authority is identified by its key, which stays when its certificate is renewed. */

@@ -1,12 +1,12 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { findJsonSyntaxProblem } from '../../../base/json-problem.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import type { AccessToken } from '../../net/handshake-authenticator.ts';
-import { parseAccessTokens } from './access-tokens.ts';
+import { LIMITED_TOKEN_FILE, parseAccessTokens, parseLimitedTokens } from './access-tokens.ts';
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigErrors } from './config-errors.ts';
 import { expandVariables } from './config-variables.ts';
@@ -134,6 +134,17 @@ class ConfigFileReader {
     return found.text;
   }
 
+  /** The file is optional. It is watched while it is missing, too. */
+  limitedTokens(path: string): readonly AccessToken[] {
+    this.versions.set(path, versionOfFile(path));
+    try {
+      return existsSync(path) ? parseLimitedTokens(this.secret(path) ?? '') : [];
+    } catch (error) {
+      this.add(`${path} ${errorMessageOf(error)}`);
+      return [];
+    }
+  }
+
   tokens(path: string, role: AccessToken['role']): readonly AccessToken[] {
     const text = this.secret(path);
     if (text === null) return [];
@@ -155,6 +166,8 @@ function readTokens(value: unknown, at: ResolvePath, files: ConfigFileReader): r
   if (!named.success) return [];
   const { client, admin, peer } = named.data.tokens;
   const tokens = [...files.tokens(at(client), 'client'), ...files.tokens(at(admin), 'admin'), ...files.tokens(at(peer), 'peer')];
+  const limited = resolve(dirname(at(client)), LIMITED_TOKEN_FILE);
+  if (![client, admin, peer].map(at).includes(limited)) tokens.push(...files.limitedTokens(limited));
   if (new Set(tokens.map(({ token }) => token)).size < tokens.length) files.add('all tokens must differ');
   return tokens;
 }
@@ -164,7 +177,7 @@ function readTls(value: unknown, at: ResolvePath, files: ConfigFileReader): Load
   if (!named.success || named.data.tls === undefined) return null;
   const { certFile, keyFile, caFile } = named.data.tls;
   const cert = files.text(at(certFile));
-  const key = files.secret(at(keyFile)) ?? '';
+  const key = files.secret(at(keyFile))?.trim() ?? '';
   if (cert !== '' && key !== '' && !belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
   return { cert, key, ca: files.text(at(caFile)) };
 }

@@ -36,7 +36,7 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');
     const hasTrustedOwner = anyOwner || isMounted || uid === self || uid === ROOT_UID;
     if (!hasTrustedOwner) return refused(`${path} belongs to another user`);
-    const text = editedText(readFileSync(descriptor)).trim();
+    const text = editedText(readFileSync(descriptor)).trimEnd();
     if (isMounted) {
       const warning = (mode & OPEN_TO_OTHERS) === 0 ? null : `the secret ${path} is open to all users who can see its mount`;
       return { text, problem: null, warning };

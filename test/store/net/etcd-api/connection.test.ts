@@ -22,7 +22,12 @@ function connectToBusyNode() {
   };
   const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
   const admission = new CallAdmission({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
-  const rules = { clients, tokens: { roleOf: () => null, nameOf: () => null }, needsLogin: false, needsTls: false };
+  const rules = {
+    clients,
+    tokens: { roleOf: () => null, nameOf: () => null, limitsOf: () => undefined },
+    needsLogin: false,
+    needsTls: false,
+  };
   const connection = new EtcdConnection(new Socket(), rules, admission, new ConnectionTable());
   return { admission, connection };
 }
@@ -63,7 +68,7 @@ it('refuses a login without TLS where other machines can reach the port', () => 
   });
   const rules = {
     clients,
-    tokens: { roleOf: () => 'client' as const, nameOf: () => 'client' },
+    tokens: { roleOf: () => 'client' as const, nameOf: () => 'client', limitsOf: () => undefined },
     needsLogin: true,
     needsTls: true,
   };

@@ -1,0 +1,156 @@
+/** `token` lists, adds and removes the tokens of a local cluster or of a folder created by `init`. */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { alignTextColumns } from '../../base/text/columns.ts';
+import { quoteForPosixShell, quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import { poll } from '../../base/wait.ts';
+import { dialNode } from '../../client/dial.ts';
+import { formatRules, type KeyRule } from '../../store/net/access/key-rights.ts';
+import { CLIENT_NAME } from '../../store/net/clients/client-name.ts';
+import { parseFirstAccessToken } from '../../store/node/config/access-tokens.ts';
+import { fingerprintTokens } from '../../store/node/config/fingerprints.ts';
+import { withClusterFolderLock } from '../cluster/files/control-lock.ts';
+import { createAccessToken } from '../cluster/files/directory.ts';
+import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
+import { findCluster, findMemberProcesses } from '../cluster/files/find-cluster.ts';
+import { isPath } from '../cluster/files/home.ts';
+import { readConnectionConfig } from '../cluster/files/operator-folder.ts';
+import { createPrivateFile } from '../cluster/files/private-files.ts';
+import { loadTokenFile, saveTokenFile, TOKEN_KINDS, type TokenFile } from '../cluster/files/token-files.ts';
+import { parseChoice } from '../commands/flag.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { clusterSelectionFromOptions } from './stop.ts';
+
+type Invocation = CliCommandInvocation<'token'>;
+
+interface Cluster {
+  readonly dir: string;
+  /** Null for a folder created by `init`. */
+  readonly file: ClusterConfig | null;
+}
+
+/** A node loads a changed file within about two seconds. */
+const RELOAD_TIMEOUT_MS = 8_000;
+const DIAL_TIMEOUT_MS = 1_000;
+const EXAMPLE = 'raftkv-tui token add billing --write billing/ --read config/';
+
+export async function runToken(invocation: Invocation): Promise<number> {
+  const { args, flags, globals } = invocation;
+  const [word = 'ls', name] = args;
+  const action = parseChoice(word, 'the action', ['ls', 'add', 'remove']);
+  if (action !== 'add' && (rulesOf(flags).length > 0 || flags.out !== null))
+    throw new UsageError('--read, --write and --out belong to token add', { next: EXAMPLE });
+  if (action === 'ls') return list(invocation, await locate(globals), name);
+  if (name === undefined || !CLIENT_NAME.test(name) || / $| {2}/.test(name))
+    throw new UsageError(`token ${action} needs a name of up to 64 letters, digits and "._@-"`, { next: EXAMPLE });
+  return (action === 'add' ? add : remove)(invocation, await locate(globals), name);
+}
+
+async function locate(globals: Invocation['globals']): Promise<Cluster> {
+  if (isPath(globals.cluster)) return readConnectionConfig(globals.cluster).then(() => ({ dir: globals.cluster, file: null }));
+  const cluster = await findCluster(clusterSelectionFromOptions(globals));
+  if (cluster.file.engine !== undefined)
+    throw new ClusterError(`'${globals.cluster}' runs etcd, which has users instead of tokens.`);
+  return cluster;
+}
+
+const rulesOf = (flags: Invocation['flags']): readonly KeyRule[] =>
+  (['write', 'read'] as const).flatMap((right) => flags[right].map((prefix) => ({ right, prefix })));
+
+async function findTokens(dir: string, name: string | undefined, role: Invocation['flags']['role']) {
+  const files: readonly TokenFile[] = await Promise.all(TOKEN_KINDS.map((kind) => loadTokenFile(dir, kind)));
+  const all = files.flatMap((file) => file.tokens.map((token) => ({ ...token, file })));
+  return all.filter((each) => each.name === (name ?? each.name) && each.role === (role ?? each.role));
+}
+
+async function list({ io, globals, flags }: Invocation, { dir }: Cluster, name: string | undefined): Promise<number> {
+  const tokens = (await findTokens(dir, name, flags.role)).map((token) => ({
+    name: token.name,
+    role: token.role,
+    fingerprint: fingerprintTokens([token])[0]?.fingerprint ?? '',
+    rules: token.limits?.rules ?? null,
+  }));
+  const rows = tokens.map((each) => [each.name, each.role, each.fingerprint, each.rules ? formatRules(each.rules) : 'all']);
+  await printLinesOrJson(io, globals, alignTextColumns([['NAME', 'ROLE', 'FINGERPRINT', 'KEYS'], ...rows], []), { tokens });
+  return 0;
+}
+
+async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: string): Promise<number> {
+  const [rules, role, token] = [rulesOf(flags), flags.role ?? 'client', createAccessToken().trim()];
+  const isLimited = rules.length > 0;
+  if (isLimited && role !== 'client') throw new UsageError('only a client token can have rules', { next: 'leave out --role' });
+  const { out } = flags;
+  if (out !== null && existsSync(out)) throw new ClusterError(`${out} already exists and will not be overwritten.`);
+  await withClusterFolderLock(cluster.dir, async () => {
+    if ((await findTokens(cluster.dir, name, null)).length > 0)
+      throw new ClusterError(`There is already a token "${name}". Choose another name, or remove that token first.`);
+    const file = await loadTokenFile(cluster.dir, isLimited ? 'limited' : role);
+    const rest = isLimited ? `${createAccessToken().trim()} ${quoteWordIfNeeded(name)} ${formatRules(rules, ' ')}` : name;
+    if (out !== null) await createPrivateFile(out, `${token}\n`);
+    await saveTokenFile(file, `${file.text.replace(/[^\n]$/, '$&\n')}${token} ${rest}\n`).catch(async (error: unknown) => {
+      if (out !== null) await rm(out);
+      throw error;
+    });
+  });
+  const notes = [...(await deliver(cluster, token, true)), ...warnOfRules(cluster, rules)];
+  const summary = `added the ${role} token "${name}", which may ${isLimited ? formatRules(rules) : 'read and write all keys'}`;
+  const json = { name, role, rules: isLimited ? rules : null, ...(out === null ? { token } : { file: out }), notes };
+  // Standard output has only the token, so that a script can capture it.
+  if (out === null && !globals.json && !globals.quiet) io.err.write(`${[summary, ...notes].map(escapeForTerminal).join('\n')}\n`);
+  await printLinesOrJson(io, globals, out === null ? [token] : [summary, `wrote it to ${out}`, ...notes], json);
+  return 0;
+}
+
+function warnOfRules({ file }: Cluster, rules: readonly KeyRule[]): readonly string[] {
+  const isOpen = rules.length > 0 && file?.options.etcdApi?.noLogin === true;
+  return [
+    ...(isOpen ? ["This cluster serves etcd's API without a login, so the rules do not apply on that port."] : []),
+    ...(rules.some(({ prefix }) => prefix.endsWith('*')) ? ['A rule has a prefix, not a pattern: its * matches only a *.'] : []),
+  ];
+}
+
+async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name: string): Promise<number> {
+  const { role, token } = await withClusterFolderLock(cluster.dir, async () => {
+    const [found, other] = await findTokens(cluster.dir, name, flags.role);
+    if (found === undefined) throw new ClusterError(`There is no token "${name}". The command token ls lists them.`);
+    const { file } = found;
+    if (other !== undefined)
+      throw new ClusterError(`Several tokens are named "${name}". Choose one with --role, or delete its line in ${file.path}.`);
+    if (file.kind !== 'limited' && file.tokens[0]?.token === found.token)
+      throw new ClusterError(`Nodes and commands log in with "${name}". First move another token to the top of ${file.path}.`);
+    const kept = file.text.split('\n').filter((line) => parseFirstAccessToken(line) !== found.token);
+    await saveTokenFile(file, kept.join('\n'));
+    return found;
+  });
+  const notes = await deliver(cluster, token, false);
+  await printLinesOrJson(io, globals, [`removed the ${role} token "${name}"`, ...notes], { name, role, notes });
+  return 0;
+}
+
+/** Waits until the running nodes of a local cluster have loaded the change. Returns what is left to do. */
+async function deliver({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
+  if (file === null) return [`The nodes do not know this yet. Next: raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`];
+  const running = (await findMemberProcesses(dir, file)).filter(({ state }) => state === 'up' || state === 'paused');
+  const loaded = await Promise.all(
+    running.map(({ url }) => poll(async () => (await isKnown(url, token)) === isAdded, { timeoutMs: RELOAD_TIMEOUT_MS })),
+  );
+  const late = running.filter((_, at) => loaded[at] === null).map(({ id }) => id);
+  return late.length === 0 ? [] : [`The change is not yet in effect on ${late.join(', ')}. See doctor.`];
+}
+
+/** Null if the node does not answer. */
+async function isKnown(url: string, token: string): Promise<boolean | null> {
+  try {
+    (await dialNode({ url, token, ca: null, timeoutMs: DIAL_TIMEOUT_MS, onNotification: () => {}, onClose: () => {} })).close();
+    return true;
+  } catch (error) {
+    // A peer token is known, but forbidden to a program that is not a peer.
+    const kind = error instanceof RpcError ? error.kind : null;
+    return kind === 'UNAUTHENTICATED' || kind === 'FORBIDDEN' ? kind === 'FORBIDDEN' : null;
+  }
+}

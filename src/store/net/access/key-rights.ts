@@ -1,0 +1,53 @@
+import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { compareKeys, prefixRangeEnd } from '../../kv/key-order.ts';
+import { isInRange, type KeyRangeBounds } from '../../kv/range.ts';
+
+export type Right = 'read' | 'write';
+
+/** `write` includes `read`, so a write may return the previous value. The empty prefix stands for all keys. */
+export interface KeyRule {
+  readonly right: Right;
+  readonly prefix: string;
+}
+
+export interface NamedRules {
+  readonly name: string;
+  readonly rules: readonly KeyRule[];
+}
+
+export const prefixRange = (prefix: string): KeyRangeBounds => ({ start: prefix, end: prefixRangeEnd(prefix) });
+
+export const formatRules = (rules: readonly KeyRule[], separator = ', '): string =>
+  rules.map(({ right, prefix }) => `${right} ${quoteWordIfNeeded(prefix)}`).join(separator);
+
+/** The keys that a list of rules allows. Prefixes are compared as bytes. */
+export class KeyRights {
+  /** Sorted and disjoint. Each is the range of the prefix `start`. */
+  readonly ranges: Readonly<Record<Right, readonly KeyRangeBounds[]>>;
+
+  constructor(rules: readonly KeyRule[]) {
+    this.ranges = { read: toRanges(rules), write: toRanges(rules.filter(({ right }) => right === 'write')) };
+  }
+
+  get readsAll(): boolean {
+    return this.ranges.read[0]?.start === '';
+  }
+
+  allowsKey(right: Right, key: string): boolean {
+    return this.ranges[right].some((range) => key.startsWith(range.start) || isInRange(key, range));
+  }
+
+  /** The range must lie within one prefix, whichever keys exist. */
+  allowsRange(right: Right, { start, end }: KeyRangeBounds): boolean {
+    return this.ranges[right].some(
+      (range) => isInRange(start, range) && (range.end === null || (end !== null && compareKeys(end, range.end) <= 0)),
+    );
+  }
+}
+
+function toRanges(rules: readonly KeyRule[]): readonly KeyRangeBounds[] {
+  const ranges: KeyRangeBounds[] = [];
+  for (const prefix of rules.map((rule) => rule.prefix).sort(compareKeys))
+    if (!ranges.some((range) => isInRange(prefix, range))) ranges.push(prefixRange(prefix));
+  return ranges;
+}

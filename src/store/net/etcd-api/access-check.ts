@@ -1,0 +1,73 @@
+import { randomBytes } from 'node:crypto';
+import { bytesToText } from '../../../base/byte-text.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
+import type { Lease } from '../../kv/lease-table.ts';
+import type { Need, TokenLimits } from '../access/token-limits.ts';
+import type { NodeKvService } from '../api/service.ts';
+import type { NetworkLogger } from '../rpc/rpc-handler.ts';
+import { type Call, timeLeftMs } from './call.ts';
+import { etcdError, ownError } from './errors.ts';
+import type { LeaderRoute, Response } from './leader-route.ts';
+import { ETCD_NEEDS } from './needs.ts';
+
+const NO_KEYS: ReadonlySet<string> = new Set();
+
+/**
+ * Checks the calls of limited tokens on etcd's port, for gRPC and the gateway. `EtcdApi` passes each call with one response
+ * through `run`, and streams ask `allows`. Clients match the whole text of etcd's refusal, so the reason goes to the node's log.
+ */
+export class AccessCheck {
+  readonly #service: Pick<NodeKvService, 'peek'>;
+  readonly #leader: Pick<LeaderRoute, 'catchUp'>;
+  readonly #log: NetworkLogger;
+
+  constructor(service: Pick<NodeKvService, 'peek'>, leader: Pick<LeaderRoute, 'catchUp'>, log: NetworkLogger) {
+    this.#service = service;
+    this.#leader = leader;
+    this.#log = log;
+  }
+
+  allows<M extends MethodName>(method: M, request: RequestOf<M>, { caller: { limits } }: Call): boolean {
+    return limits === undefined || this.#passes(limits, method, ETCD_NEEDS[method]?.(request));
+  }
+
+  async run(
+    limits: TokenLimits,
+    { method, request, call }: { readonly method: MethodName; readonly request: never; readonly call: Call },
+    respond: (request: never) => Promise<Response>,
+  ): Promise<Response> {
+    const needs = ETCD_NEEDS[method]?.(request);
+    if (needs?.some(([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id))))
+      await this.#leader.catchUp(timeLeftMs(call));
+    if (!this.#passes(limits, method, needs)) throw etcdError('denied');
+    if (method === 'LeaseGrant') return respond(withOwnId(request, limits) as never);
+    if (method !== 'LeaseTimeToLive') return respond(request);
+    const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
+    return { ...lease, keys: lease.keys?.filter((key) => limits.rights.allowsKey('read', bytesToText(key))) ?? [] } as Response;
+  }
+
+  #passes(limits: TokenLimits, method: MethodName, needs: readonly Need<string>[] | undefined): boolean {
+    try {
+      if (needs === undefined) throw limits.refuse(`call ${method}`);
+      limits.check(needs, this.#findLease);
+      return true;
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      this.#log('warn', `permission denied to the token "${limits.name}"`, { method, detail: error.message });
+      return false;
+    }
+  }
+
+  /** A missing lease counts as an empty one, since it could be granted before the call is applied. */
+  readonly #findLease = (id: string): Pick<Lease, 'alias' | 'keys'> => {
+    const { leaseIds } = this.#service.peek();
+    return leaseIds.all.get(leaseIds.find(id) ?? 0) ?? { alias: id, keys: NO_KEYS };
+  };
+}
+
+function withOwnId({ ID, TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
+  if (ID !== 0)
+    throw ownError('denied', `permission denied: the token "${limits.name}" may not choose the id of a lease; send 0`);
+  return { ID: BigInt(limits.createLeaseId((bytes) => randomBytes(bytes).toString('hex'))), TTL };
+}
