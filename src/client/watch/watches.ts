@@ -4,6 +4,7 @@
  */
 import { sleep } from '../../base/clock.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import { REVISION_QUERY } from '../../store/wire/revision-query.ts';
 import { closedError } from '../call-errors.ts';
 import type { ConnectionPool, NodeEndpoint } from '../connection-pool.ts';
 import type { KvClient } from '../kv-client.ts';
@@ -13,8 +14,6 @@ import { Watch, type WatchHost } from './watch.ts';
 import { type WatchParams, WatchRouter } from './watch-router.ts';
 
 const CHECK_MS = 2_000;
-/** The cheapest read that returns the revision, on nodes of every release. */
-const REVISION_QUERY = { prefix: ' ', countOnly: true } as const;
 
 export class Watches {
   readonly router: WatchRouter;

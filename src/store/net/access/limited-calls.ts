@@ -3,6 +3,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { parseRpcParams } from '../../wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { REVISION_QUERY } from '../../wire/revision-query.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
 import { buildRpcErrorResponse } from '../rpc/wire-errors.ts';
@@ -53,6 +54,7 @@ export class LimitedCalls {
 
   readonly #adapters: Adapters = {
     'kv.batch': (params, run, context) => this.#runBatch(params, run, context),
+    'kv.range': (params, run) => run(this.#redirectRevisionQuery(params)),
     'session.open': async (params, run) => ({ session: this.#limits.sessions.encrypt((await run(params)).session) }),
     'lease.grant': async (params, run) => {
       if (params.alias !== undefined) throw this.#limits.refuse('choose the id of a lease');
@@ -94,6 +96,14 @@ export class LimitedCalls {
       const params = parseRpcParams(method, unparsed) as Params;
       return adapt === undefined ? run(params, context) : adapt(params, async (own: Params) => run(own, context), context);
     };
+  }
+
+  /** Every watch needs the revision. An empty range within the token's own keys returns it, and counts no other key. */
+  #redirectRevisionQuery(query: RpcMethodParams<'kv.range'>): RpcMethodParams<'kv.range'> {
+    if (query.prefix !== REVISION_QUERY.prefix || !query.countOnly || this.#canRead(query.prefix)) return query;
+    if (query.start || query.end !== undefined) return query;
+    const own = this.#limits.rules[0]?.prefix ?? '';
+    return { ...query, prefix: own, end: own };
   }
 
   #needsOf(method: RpcMethodName, params: Params): readonly Need<number>[] {
