@@ -126,11 +126,34 @@ function compareCredentials(
     const isIn = (own: readonly CredentialFingerprint[]): boolean =>
       own.some((each) => each.fingerprint === credential.fingerprint);
     const having = nodes.filter(({ own }) => isIn(own)).map(({ id }) => id);
-    const lacking = nodes.filter(({ own }) => !isIn(own)).map(({ id }) => id);
     const isInFolder = inFolder.length === 0 && !(mayBeEmpty && audit.folder) ? null : isIn(inFolder);
-    if (lacking.length === 0 && isInFolder !== false) return [];
-    return [describeDifference(cluster, { credential, having, lacking, isInFolder })];
+    // A node with another version of this token gets only the finding about that version.
+    const hasOtherVersion = (own: readonly CredentialFingerprint[]): boolean =>
+      isInFolder === true && own.some((each) => each.name === credential.name && isOutdated(each, inFolder));
+    const without = nodes.filter(({ own }) => !isIn(own) && !hasOtherVersion(own));
+    if (without.length === 0 && isInFolder !== false) return [];
+    const lacking = without.map(({ id }) => id);
+    const finding = describeDifference(cluster, {
+      credential,
+      having,
+      lacking,
+      isInFolder,
+      isOutdated: isOutdated(credential, inFolder),
+    });
+    const withNone = isInFolder === false ? [] : without.filter(({ own }) => own.length === 0).map(({ id }) => id);
+    if (withNone.length === 0) return [finding];
+    const upgrade = byHand(`upgrade ${list(withNone)}, since releases before 0.6.0 ignore limited.token`);
+    return [{ ...finding, remedy: [...finding.remedy, { ...upgrade, when: 'if the file is already there' }] }];
   });
+}
+
+/** Whether the folder has this limited token only with another line, as after a change of its rules. */
+function isOutdated({ kind, name, fingerprint }: CredentialFingerprint, inFolder: readonly CredentialFingerprint[]): boolean {
+  return (
+    kind === 'limited' &&
+    inFolder.some((each) => each.name === name) &&
+    inFolder.every((each) => each.fingerprint !== fingerprint)
+  );
 }
 
 interface Difference {
@@ -139,9 +162,13 @@ interface Difference {
   readonly lacking: readonly string[];
   /** Null if no folder says what is right. */
   readonly isInFolder: boolean | null;
+  readonly isOutdated: boolean;
 }
 
-function describeDifference(cluster: ClusterStatus, { credential, having, isInFolder, lacking }: Difference): Finding {
+function describeDifference(
+  cluster: ClusterStatus,
+  { credential, having, isInFolder, isOutdated, lacking }: Difference,
+): Finding {
   const { action, file, noun } = CREDENTIALS[credential.kind];
   const what = `the ${noun} "${credential.name}" (${credential.fingerprint})`;
   const doNot = `${list(lacking)} ${lacking.length === 1 ? 'does' : 'do'} not`;
@@ -159,6 +186,10 @@ function describeDifference(cluster: ClusterStatus, { credential, having, isInFo
   if (isInFolder === true) {
     const text = `${doNot} ${action} ${what}, which is in ${source}.`;
     return { ...finding, severity: 'warn', nodes: lacking, text, remedy: followFolder(lacking) };
+  }
+  if (isOutdated) {
+    const text = `${verb(having, action)} ${what}, but its rules or secrets differ from those in ${source}.`;
+    return { ...finding, severity: 'error', nodes: having, text, remedy: followFolder(having) };
   }
   if (isInFolder === false) {
     const keep = {

@@ -54,6 +54,24 @@ describe('tokens', () => {
   });
 });
 
+describe('limited tokens', () => {
+  const current = { kind: 'limited', name: 'app', fingerprint: 'cc' } as const;
+  const examineWith = (...ofN3: readonly CredentialFingerprint[]) => {
+    const credentials = new Map(fakeIds(3).map((id) => [id, [own, ...(id === 'n3' ? ofN3 : [current])]]));
+    return examine(remote, [], { ...auditOf([], [own, current]), credentials });
+  };
+
+  it('with outdated rules are one finding', () => {
+    const text = 'n3 accepts the limited token "app" (dd), but its rules or secrets differ from those in ./prod/limited.token.';
+    expect(examineWith({ ...current, fingerprint: 'dd' })).toMatchObject([{ severity: 'error', nodes: ['n3'], text }]);
+  });
+
+  it('may need an upgrade of a node that has none', () => {
+    expect(JSON.stringify(examineWith())).toContain('upgrade n3');
+    expect(JSON.stringify(examineWith({ ...current, name: 'other', fingerprint: 'dd' }))).not.toContain('upgrade');
+  });
+});
+
 describe('settings', () => {
   const running = (...all: readonly object[]) => ({
     ...remote,
