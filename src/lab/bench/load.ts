@@ -1,5 +1,6 @@
 /** Generates a benchmark load: many clients that each wait for a response before the next request, or a fixed request rate. */
 
+import { setMaxListeners } from 'node:events';
 import { RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
 import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
@@ -71,7 +72,11 @@ export async function runBenchmarkLoad(
   watcher: BenchmarkCallbacks = {},
   run = createOperation(options),
 ): Promise<BenchmarkMeasurements> {
-  const { clients, rate, seconds, signal, warmUpSeconds } = options;
+  const { clients, rate, seconds, warmUpSeconds } = options;
+  const refused = new AbortController();
+  const signal = AbortSignal.any([options.signal, refused.signal]);
+  // Each waiting client listens to it.
+  setMaxListeners(0, signal);
   const startsAt = performance.now();
   const measureFrom = startsAt + warmUpSeconds * 1_000;
   const endsAt = measureFrom + seconds * 1_000;
@@ -92,6 +97,7 @@ export async function runBenchmarkLoad(
         await run(kv);
         tally.succeeded(due, performance.now());
       } catch (error) {
+        if (error instanceof RpcError && error.data.reason === 'limited-token') refused.abort(error);
         if (!signal.aborted) tally.failed(due, performance.now(), error);
       }
       watcher.progress?.(performance.now() - startsAt, tally.operations);
@@ -99,6 +105,7 @@ export async function runBenchmarkLoad(
   };
   const watching = watchMeasured(watcher, measureFrom, endsAt, signal, () => tally.completed);
   await Promise.all([watching, ...Array.from({ length: clients }, (_, i) => client(kvs[i % kvs.length] ?? noClient()))]);
+  refused.signal.throwIfAborted();
   const now = performance.now();
   if (!signal.aborted) for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
   return tally.result(now);

@@ -49,6 +49,15 @@ describe('failed operations', () => {
     expect(slowestFailure).toEqual({ tookMs: 10_000, message: new RpcError('NO_QUORUM').message });
   });
 
+  it('end the load at once if the rules of the token forbid them', async () => {
+    const refusal = new RpcError('FORBIDDEN', { reason: 'limited-token' });
+    const put = vi.fn(() => Promise.reject(refusal));
+    const ended = runBenchmarkLoad([{ ...store(() => 0), put }], options({ clients: 4 })).catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(100);
+    expect([put.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
+    expect(await ended).toBe(refusal);
+  });
+
   it('do not count if an interrupt has ended them', async () => {
     const interrupt = new AbortController();
     setTimeout(() => interrupt.abort(), 50);
