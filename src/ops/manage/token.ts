@@ -9,7 +9,7 @@ import { quoteForPosixShell, quoteWordIfNeeded } from '../../base/text/quote.ts'
 import { UsageError } from '../../base/usage-error.ts';
 import { poll } from '../../base/wait.ts';
 import { dialNode } from '../../client/dial.ts';
-import { formatRules, type KeyRule } from '../../store/net/access/key-rights.ts';
+import { describeRules, formatRules, type KeyRule } from '../../store/net/access/key-rights.ts';
 import { CLIENT_NAME } from '../../store/net/clients/client-name.ts';
 import { parseFirstAccessToken } from '../../store/node/config/access-tokens.ts';
 import { fingerprintTokens } from '../../store/node/config/fingerprints.ts';
@@ -75,7 +75,7 @@ async function list({ io, globals, flags }: Invocation, { dir }: Cluster, name: 
     fingerprint: fingerprintTokens([token])[0]?.fingerprint ?? '',
     rules: token.limits?.rules ?? null,
   }));
-  const rows = tokens.map((each) => [each.name, each.role, each.fingerprint, each.rules ? formatRules(each.rules) : 'all']);
+  const rows = tokens.map((each) => [each.name, each.role, each.fingerprint, each.rules ? describeRules(each.rules) : 'all']);
   await printLinesOrJson(io, globals, alignTextColumns([['NAME', 'ROLE', 'FINGERPRINT', 'KEYS'], ...rows], []), { tokens });
   return 0;
 }
@@ -98,7 +98,7 @@ async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: s
     });
   });
   const notes = [...(await deliver(cluster, token, true)), ...warnOfRules(cluster, rules)];
-  const summary = `added the ${role} token "${name}", which may ${isLimited ? formatRules(rules) : 'read and write all keys'}`;
+  const summary = `added the ${role} token "${name}", which may ${isLimited ? describeRules(rules) : 'read and write all keys'}`;
   const json = { name, role, rules: isLimited ? rules : null, ...(out === null ? { token } : { file: out }), notes };
   // Standard output has only the token, so that a script can capture it.
   if (out === null && !globals.json && !globals.quiet) io.err.write(`${[summary, ...notes].map(escapeForTerminal).join('\n')}\n`);
@@ -134,7 +134,10 @@ async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name
 
 /** Waits until the running nodes of a local cluster have loaded the change. Returns what is left to do. */
 async function deliver({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
-  if (file === null) return [`The nodes do not know this yet. Next: raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`];
+  if (file === null)
+    return [
+      `The nodes do not know this yet. Next, once the cluster is running: raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
+    ];
   const running = (await findMemberProcesses(dir, file)).filter(({ state }) => state === 'up' || state === 'paused');
   const loaded = await Promise.all(
     running.map(({ url }) => poll(async () => (await isKnown(url, token)) === isAdded, { timeoutMs: RELOAD_TIMEOUT_MS })),

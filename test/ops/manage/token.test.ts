@@ -43,6 +43,13 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
   expect(await sync()).toEqual([]);
 });
 
+it('says that an empty prefix means all keys, and that sync needs a running cluster', async () => {
+  const { err } = await token('add', 'billing', '--write', '');
+  expect(err).toContain('which may write all keys');
+  expect(err).toContain('once the cluster is running');
+  expect((await token('ls')).out).toContain('write all keys');
+});
+
 it('revokes the tokens of a deleted file', async () => {
   await token('add', 'billing', '--read', 'a/');
   expect(await sync()).toHaveLength(1);

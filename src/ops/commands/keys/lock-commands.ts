@@ -18,6 +18,7 @@ import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
+import { noteReadablePart } from './readable-part.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore, ttlFlag } from './transactional-store.ts';
 import { keyValueToJson } from './value-json.ts';
@@ -245,7 +246,7 @@ export const LOCKS_COMMAND = defineCommand({
       return [owned, formatOwner(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];
     });
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
-    return {
+    return noteReadablePart(context.driver, '', {
       lines: rows.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [2, 3]),
       raw: names
         .map(({ claims, name: owned }) => `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`)
@@ -253,7 +254,7 @@ export const LOCKS_COMMAND = defineCommand({
       json: { locks: names.map(({ claims, name: owned }) => ({ name: owned, claims: claims.map(keyValueToJson) })) },
       exit: 0,
       table: { columns, rows },
-    };
+    });
   },
 });
 

@@ -20,6 +20,10 @@ export const prefixRange = (prefix: string): KeyRangeBounds => ({ start: prefix,
 export const formatRules = (rules: readonly KeyRule[], separator = ', '): string =>
   rules.map(({ right, prefix }) => `${right} ${quoteWordIfNeeded(prefix)}`).join(separator);
 
+/** For messages. `formatRules` gives the syntax of the file. */
+export const describeRules = (rules: readonly KeyRule[]): string =>
+  rules.map((rule) => (rule.prefix === '' ? `${rule.right} all keys` : formatRules([rule]))).join(', ');
+
 /** The keys that a list of rules allows. Prefixes are compared as bytes. */
 export class KeyRights {
   /** Sorted and disjoint. Each is the range of the prefix `start`. */

@@ -4,7 +4,7 @@ import { quoteConsoleShellWord as quote } from '../../../base/text/quote.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../kv/key-order.ts';
 import type { Lease } from '../../kv/lease-table.ts';
 import type { KeyRangeBounds } from '../../kv/range.ts';
-import { formatRules, KeyRights, type KeyRule, type NamedRules, type Right } from './key-rights.ts';
+import { describeRules, formatRules, KeyRights, type KeyRule, type NamedRules, type Right } from './key-rights.ts';
 import { SessionCipher } from './session-cipher.ts';
 
 /** One right that a call needs. `use-lease` renews a lease or attaches a key to it. `write-any` needs any rule with `write`. */
@@ -60,7 +60,7 @@ export class TokenLimits implements NamedRules {
           this.#checkKeys(need[0], need[1]);
           break;
         case 'write-any':
-          if (this.rights.ranges.write.length === 0) throw this.refuse('write');
+          this.#checkMayUseLeases();
           break;
         default:
           this.#checkLease(need[0] === 'revoke-lease', String(need[1]), findLease(need[1]));
@@ -69,7 +69,7 @@ export class TokenLimits implements NamedRules {
   }
 
   refuse(action: string): RpcError {
-    const detail = `The token ${quote(this.name)} may not ${action}. It may ${shorten(formatRules(this.rules))}.`;
+    const detail = `The token ${quote(this.name)} may not ${action}. It may ${shorten(describeRules(this.rules))}.`;
     return new RpcError('FORBIDDEN', { detail, reason: 'limited-token' });
   }
 
@@ -78,8 +78,12 @@ export class TokenLimits implements NamedRules {
     if (!isAllowed) throw this.refuse(`${right} ${shorten(describeKeys(keys))}`);
   }
 
+  #checkMayUseLeases(): void {
+    if (this.rights.ranges.write.length === 0) throw this.refuse('use leases, which need the right to write');
+  }
+
   #checkLease(revokes: boolean, id: string, lease: Pick<Lease, 'alias' | 'keys'> | undefined): void {
-    if (this.rights.ranges.write.length === 0) throw this.refuse('write');
+    this.#checkMayUseLeases();
     if (lease === undefined) return;
     const isOwn = this.ownsLease(lease.alias);
     if (isOwn && !revokes) return;

@@ -139,6 +139,29 @@ describe('a limited token', { timeout: 60_000 }, () => {
     }
   });
 
+  it('watches from the current revision with our client, whose query for it counts no other key', async () => {
+    await (await connect('client')).call('kv.put', { key: ' MARK', value: 'MARK' });
+    const kv = new ClusterClient({ endpoints: [{ id: 'n1', url: nodes.urlOf(1) }], token: tokenOf('app') });
+    try {
+      const events = kv.watch({ prefix: 'app/w' })[Symbol.asyncIterator]();
+      const [first, { revision }] = await Promise.all([events.next(), kv.put('app/w', '1')]);
+      expect(first.value).toMatchObject({ key: 'app/w' });
+      const query = { prefix: ' ', countOnly: true };
+      expect(await kv.range(query)).toMatchObject({ count: 0, revision });
+      expect(await kv.range(query, { consistency: 'stale' })).toMatchObject({ count: 0 });
+      expect(await (await connect('reader')).call('kv.range', query)).toMatchObject({ count: 1 });
+      await expect(kv.range({ prefix: ' ' })).rejects.toMatchObject(FORBIDDEN);
+    } finally {
+      kv.close();
+    }
+  });
+
+  it('is told why a reader gets no lease', async () => {
+    await expect((await connect('reader')).call('lease.grant', { ttlMs: 60_000 })).rejects.toThrow(
+      'The token "reader" may not use leases, which need the right to write. It may read all keys.',
+    );
+  });
+
   it.each([0, 1])('neither sees nor changes other keys in random calls to node %i', async (at) => {
     const [app, full, etcd] = [await connect('app', nodes.urlOf(at)), await connect('client'), etcdOf('app', at)];
     const readOthers = async () => (await full.call('kv.range')).kvs.filter(({ key }) => !/^app\/|^b[é\udcc3]/.test(key));
@@ -200,6 +223,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
       ).toEqual(readable);
       const notice = 'the token "lists" shows only the keys under x/a/ and x/c/';
       expect(await run('search hay')).toMatchObject({ notice, json: { searched: 4 } });
+      expect(await run('locks')).toMatchObject({ notice });
       expect(await run('usage')).toMatchObject({ notice, json: { keys: 4, rows: [{ prefix: 'x/', keys: 4 }] } });
     } finally {
       await driver.close();
