@@ -10,6 +10,7 @@
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
  *   `--dir` keeps its million keys in that folder, so that a later run need not write them again.
  */
+import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/ops/transfer/importer.ts';
 import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -35,8 +36,8 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
 const [rounds, records, keys] = [Number(values.rounds), Number(values.records), Number(values.keys)];
 const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
-  import: () => compareImports([]),
-  transactions: () => compareImports(['--transactions']),
+  import: () => compareImports([], IMPORT_IN_FLIGHT / LIMITS.batchWrites),
+  transactions: () => compareImports(['--transactions'], MAX_TRANSACTIONS_IN_FLIGHT),
   memory: compareMemory,
   put: comparePuts,
   restart: compareRestarts,
@@ -74,12 +75,12 @@ try {
   await cleanup.run();
 }
 
-async function compareImports(ownFlags: readonly string[]): Promise<void> {
+async function compareImports(ownFlags: readonly string[], maxInFlight: number): Promise<void> {
   const file = join(home, 'records.ndjson');
   const lines = Array.from({ length: records }, (_, at) => JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }));
   writeFileSync(file, `${lines.join('\n')}\n`);
   const rates = await measureNewClusters((store, side) =>
-    store instanceof BuildCluster ? store.import(file, side === 'own' ? ownFlags : []) : importIntoEtcd(store, file),
+    store instanceof BuildCluster ? store.import(file, side === 'own' ? ownFlags : []) : importIntoEtcd(store, file, maxInFlight),
   );
   printRow(`${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`, rates);
 }
@@ -112,7 +113,7 @@ async function measureMemory(store: Measurable): Promise<number> {
 }
 
 /** Returns the records per second. */
-async function importIntoEtcd(etcd: Contender, file: string): Promise<number> {
+async function importIntoEtcd(etcd: Contender, file: string, maxInFlight: number): Promise<number> {
   const client = new EtcdClient((await etcd.leader()).url);
   const startedAt = performance.now();
   const inFlight: Promise<void>[] = [];
@@ -120,7 +121,7 @@ async function importIntoEtcd(etcd: Contender, file: string): Promise<number> {
   for await (const line of createInterface({ input: createReadStream(file) })) {
     const { key, value } = JSON.parse(line);
     if (batch.push([key, value]) < LIMITS.batchWrites) continue;
-    if (inFlight.length * LIMITS.batchWrites >= IMPORT_IN_FLIGHT) await inFlight.shift();
+    if (inFlight.length >= maxInFlight) await inFlight.shift();
     inFlight.push(client.putAll(batch.splice(0)));
   }
   await Promise.all([...inFlight, client.putAll(batch)]);

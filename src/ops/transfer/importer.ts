@@ -11,7 +11,6 @@ import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from
 import type { ImportRecord, Place } from './formats/items.ts';
 
 export interface KeyValueImportOptions {
-  /** In records. */
   readonly inFlight: number;
   /** Whether records may share a transaction, and so a revision. */
   readonly transactions?: boolean;
@@ -24,6 +23,9 @@ export interface KeyValueImportOptions {
 
 /** Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond their deadline. */
 const MAX_IN_FLIGHT_UNITS = 8 * 1_024 * 1_024;
+
+/** Enough to keep the nodes busy while their disks sync. More would only delay other clients. */
+export const MAX_TRANSACTIONS_IN_FLIGHT = 8;
 
 interface Slot {
   readonly position: Omit<ImportPosition, 'records'>;
@@ -45,6 +47,7 @@ export class Importer {
   readonly #slots: Slot[] = [];
   #head = 0;
   readonly #groupSize: number;
+  readonly #maxInFlight: number;
   /** The records that have not been sent yet. */
   #group: Group | null = null;
   /** The keys in flight: two writes of one key must not overtake each other. */
@@ -63,7 +66,8 @@ export class Importer {
   constructor(kv: KvClient, options: KeyValueImportOptions) {
     this.#kv = kv;
     this.#options = options;
-    this.#groupSize = options.transactions ? Math.min(LIMITS.transactionOperations, options.inFlight) : 1;
+    this.#groupSize = options.transactions ? LIMITS.transactionOperations : 1;
+    this.#maxInFlight = options.transactions ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT) : options.inFlight;
     this.#position = options.start ?? IMPORT_START_POSITION;
     this.#witness = options.witness ?? null;
   }
@@ -117,7 +121,7 @@ export class Importer {
     const group = this.#group;
     if (group === null) return;
     this.#group = null;
-    while (this.#inFlight + group.records.size > this.#options.inFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS)
+    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS)
       await this.#waitForSlot();
     if (!this.stopped) void this.#write(group);
   }
@@ -135,7 +139,7 @@ export class Importer {
 
   async #write(group: Group): Promise<void> {
     const { first, records, units } = group;
-    this.#inFlight += records.size;
+    this.#inFlight += 1;
     this.#inFlightUnits += units;
     for (const key of records.keys()) this.#busyKeys.add(key);
     try {
@@ -151,7 +155,7 @@ export class Importer {
       this.#failedRecord ??= first;
     } finally {
       for (const key of records.keys()) this.#busyKeys.delete(key);
-      this.#inFlight -= records.size;
+      this.#inFlight -= 1;
       this.#inFlightUnits -= units;
       this.#waiting?.();
     }

@@ -35,7 +35,7 @@ export const DATA_PROGRAMS = [
       valueColumn: flag.text('the column with the values (CSV: default value)', 'name'),
       separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
       raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
-      inFlight: flag.integer('records that are written at the same time', 1, 256).default(256),
+      inFlight: flag.integer('concurrent writes', 1, 256).default(256),
       transactions: flag.switch('import faster, in transactions of up to 128 records that share a revision'),
       skipBad: flag.switch('report bad records and continue'),
       restart: flag.switch('start from the beginning instead of continuing'),
