@@ -97,6 +97,8 @@ export class NativeDriver implements ClusterDriver {
   readonly #remote: RemoteDriverOptions | null;
   readonly #members: MemberTracker;
   readonly #watches: boolean;
+  /** Nodes of release 0.5.0 and older send only the text of a log row. */
+  readonly #withoutLogCommands = new Set<NodeId>();
   #ownsNodes: boolean;
   #hasPolled = false;
   #closing: Promise<void> | null = null;
@@ -104,7 +106,8 @@ export class NativeDriver implements ClusterDriver {
   constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
     this.#client = client;
     this.#checks = new LiveChecks({
-      logRows: this.logRows,
+      // The checks read every entry of every node, and need no commands, which would triple the size of the rows.
+      logRows: (node, from, limit) => this.#client.logRows(node, from, limit, { retry: false }),
       onBreach: (text) => this.#watch.breach(text),
     });
     this.kv = limitToReadableKeys(watch ? this.#checks.watched(client) : client, start.limitedToken);
@@ -192,8 +195,18 @@ export class NativeDriver implements ClusterDriver {
   readonly followMessages = (onChange: () => void): MessageFeed =>
     new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
 
-  readonly logRows = (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> =>
-    this.#client.logRows(node, from, limit, { retry: false });
+  readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> => {
+    if (this.#withoutLogCommands.has(node)) return this.#client.logRows(node, from, limit, { retry: false });
+    try {
+      const params = { from, limit: Math.min(limit, 256), commands: true };
+      return (await this.#client.call('node.log', params, { node, retry: false })).rows;
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.kind !== 'INVALID_PARAMS') throw error;
+      const rows = await this.#client.logRows(node, from, limit, { retry: false });
+      this.#withoutLogCommands.add(node);
+      return rows;
+    }
+  };
 
   readonly usage = async (prefix: string, { separators }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();

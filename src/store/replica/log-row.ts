@@ -9,6 +9,8 @@ import type { LogEntry } from '../raft/stored-state.ts';
 import type { LoggedCommand, LogRow } from './status.ts';
 
 const ROW_TEXT = 120;
+/** With more, a full page of short writes would exceed the JSON tokens that a client accepts in one frame. */
+const MAX_LISTED = 6;
 
 export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): LogRow {
   if (kind !== 'command') {
@@ -33,7 +35,7 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
 function summarizeBatch(commands: readonly (KvCommand | null)[]): LoggedCommand[] {
   const listed: LoggedCommand[] = [];
   let units = 0;
-  for (const command of commands) {
+  for (const command of commands.slice(0, MAX_LISTED)) {
     const summary = summarize(command, ROW_TEXT / 2);
     listed.push(summary);
     units += summary.text.length;

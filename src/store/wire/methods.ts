@@ -300,7 +300,12 @@ export const RPC_METHODS = {
     errors: [],
   }),
   'node.log': method({
-    params: () => z.strictObject({ from: logIndexSchema, limit: positiveIntSchema.max(256) }),
+    params: () =>
+      z.strictObject({
+        from: logIndexSchema,
+        limit: positiveIntSchema.max(256),
+        commands: z.boolean().optional().describe('Adds the commands of each row as fields. Release 0.5.0 and older refuse it.'),
+      }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
     role: 'client',
     summary: 'Shows rows of the log of the asked node, committed or not; fewer than `limit` if the entries are large.',

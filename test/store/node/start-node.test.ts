@@ -138,6 +138,8 @@ describe('one node alone', () => {
     await socket.request('kv.put', { key: 'user:42', value: 'ann' });
     expect(await socket.request('node.status', {})).toMatchObject({ id: 'n1', role: 'leader', keys: 1, appliedIndex: 2 });
     const log = await socket.request('node.log', { from: 1, limit: 10 });
+    expect(JSON.stringify(log)).not.toContain('"commands"');
+    expect(JSON.stringify(await socket.request('node.log', { from: 1, limit: 10, commands: true }))).toContain('"commands"');
     expect(log).toMatchObject({ rows: [{ kind: 'noop' }, { kind: 'command', text: 'put user:42 "ann"' }] });
     expect(await socket.request('rpc.discover', {})).toHaveProperty('openrpc');
   });

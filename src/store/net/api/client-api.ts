@@ -250,7 +250,11 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
     },
     'kv.usage': ({ prefix = '', separators = DEFAULT_SEPARATORS }, connection) =>
       pace(connection, () => service.usage(prefix, separators) as RpcMethodResult<'kv.usage'>),
-    'node.log': ({ from, limit }, connection) => pace(connection, () => ({ rows: [...service.logRows(from, limit)] })),
+    'node.log': ({ from, limit, commands }, connection) =>
+      pace(connection, () => {
+        const rows = service.logRows(from, limit);
+        return { rows: commands === true ? [...rows] : rows.map(({ commands: _, ...row }) => row) };
+      }),
     'node.subscribe': ({ topics }, connection) => {
       subscriptions.replace(connection, topics);
       return { subscribed: topics };
