@@ -1,4 +1,4 @@
-import { type CommittedLog, cutAfter, extend, type Lineage, merge } from './lineage.ts';
+import { areInConflict, type CommittedLog, cutAfter, extend, type Lineage, lastIndexOf, merge } from './lineage.ts';
 
 const termsAndNames = (lineage: Lineage): string => lineage.map(([term, , , name]) => `${term} ${name}`).join();
 
@@ -7,6 +7,8 @@ export class LineageKeeper {
   readonly #onMilestone: () => void;
   #lineage: Lineage;
   #followedIndex = 0;
+  /** The lineage of a snapshot that is about to be installed. It becomes this node's own once the log begins after it. */
+  incoming: Lineage | undefined;
 
   /** `onMilestone` is called when the lineage has a new term or name, and should be saved. */
   constructor(stored: Lineage, onMilestone: () => void) {
@@ -26,6 +28,18 @@ export class LineageKeeper {
     this.#followedIndex = commitIndex;
     if (continuesSpan) this.#lineage = this.#lineage.with(-1, [term, first, Math.max(last, commitIndex), name]);
     else this.#replace(extend(this.#lineage, log));
+    const { incoming } = this;
+    if (incoming === undefined || log.compactedIndex < lastIndexOf(incoming)) return;
+    this.incoming = undefined;
+    if (!areInConflict(this.#lineage, incoming)) this.#replace(merge(this.#lineage, incoming));
+  }
+
+  /** Returns whether a snapshot up to `index` has a term or name that is new here, and must be saved before it is installed. */
+  expect(ofLeader: Lineage, index: number): boolean {
+    const incoming = cutAfter(ofLeader, index);
+    const isNew = termsAndNames(merge(this.#lineage, incoming)) !== termsAndNames(this.#lineage);
+    if (isNew) this.incoming = incoming;
+    return isNew;
   }
 
   /** Takes the part that this node cannot read in its own log from its leader, which may have sent it as a snapshot. */

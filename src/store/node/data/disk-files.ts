@@ -50,7 +50,11 @@ const ownDiskSchema = lazyValue(() =>
   }),
 );
 const peerDisksSchema = lazyValue(() =>
-  z.object({ peers: z.record(z.string(), knownDiskSchema()), lineage: lineageSchema().optional() }),
+  z.object({
+    peers: z.record(z.string(), knownDiskSchema()),
+    lineage: lineageSchema().optional(),
+    incoming: lineageSchema().optional(),
+  }),
 );
 
 export const createId = ({ host }: DataPlace): string => host.randomHex(8);
@@ -101,15 +105,17 @@ export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string =>
 export interface SeenDisks {
   readonly known: ReadonlyMap<NodeId, KnownDisk>;
   readonly lineage: Lineage;
+  /** The lineage of a received snapshot, which may not have been installed. */
+  readonly incoming?: Lineage | undefined;
 }
 
 export function readPeerDisks(place: DataPlace, log: NodeLogger): SeenDisks {
-  const { peers = {}, lineage = [] } = read(place, PEER_DISKS_FILE, peerDisksSchema(), log) ?? {};
-  return { known: new Map(Object.entries(peers).map(([id, known]) => [asNodeId(id), known])), lineage };
+  const { peers = {}, lineage = [], incoming } = read(place, PEER_DISKS_FILE, peerDisksSchema(), log) ?? {};
+  return { known: new Map(Object.entries(peers).map(([id, known]) => [asNodeId(id), known])), lineage, incoming };
 }
 
-export const encodePeerDisks = ({ clusterId }: DataPlace, { known, lineage }: SeenDisks): string =>
-  encode({ clusterId, peers: Object.fromEntries(known), lineage });
+export const encodePeerDisks = ({ clusterId }: DataPlace, { known, lineage, incoming }: SeenDisks): string =>
+  encode({ clusterId, peers: Object.fromEntries(known), lineage, incoming });
 
 const checksumOf = (contents: object): number => crc32(JSON.stringify(contents));
 

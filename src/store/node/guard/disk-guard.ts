@@ -86,6 +86,7 @@ export class DiskGuard implements DiskGate {
   readonly #outdatedClaims = new Map<NodeId, DiskClaim>();
   #timers: readonly CancelTimer[] = [];
   #isRefilling = false;
+  #snapshotSender: AdmittedProcess | null = null;
   /** The verdict that this disk is out of date. Only a refill or `trust` ends it. */
   #outdated: Halt | undefined;
   /** The peers that have given that verdict, and those of them that an operator has overruled. */
@@ -103,12 +104,14 @@ export class DiskGuard implements DiskGate {
     this.#files = new FileWatch(host.files, opened.neededFiles);
     this.#suspension = new Suspension(host.clock, () => this.#applyVerdicts());
     this.#outdated = opened.ownDisk.outdated;
-    const { known, lineage } = readPeerDisks(this.#place, log);
+    const { known, lineage, incoming } = readPeerDisks(this.#place, log);
     // After --accept-data-loss, other entries may take the place of those that the log has lost.
     this.#lineage = new LineageKeeper(cutAfter(lineage, options.lastIndex), () => {
       this.#savePeers();
       this.#dropOtherHistories();
     });
+    this.#lineage.incoming = incoming;
+    opened.snapshots.beforeInstall = (index, install) => this.#saveIncomingLineage(index, install);
     this.peers = new PeerDisks({
       known,
       lineage: () => this.#lineage.current,
@@ -148,6 +151,8 @@ export class DiskGuard implements DiskGate {
     const { halted } = this.#replica;
     if (halted !== null) this.#logHalt(halted);
     if (!this.hasHaltedForGood) this.committed();
+    // If that has not taken the stored one, its snapshot was never installed.
+    this.#lineage.incoming = undefined;
     await this.checkFiles();
     const { clock } = this.#options.host;
     const save = (): void => {
@@ -199,7 +204,9 @@ export class DiskGuard implements DiskGate {
   accepts(sender: AdmittedProcess, message: RaftMessage): boolean {
     this.peers.received(sender, message);
     if (message.type !== 'install-snapshot') return true;
-    return mayInstall(this.#lineage.current, lineageOf(sender), message.snapshot.last.index);
+    const isAccepted = mayInstall(this.#lineage.current, lineageOf(sender), message.snapshot.last.index);
+    if (isAccepted && message.term >= this.#replica.coreStatus().term) this.#snapshotSender = sender;
+    return isAccepted;
   }
 
   report(): DiskReport {
@@ -299,6 +306,15 @@ export class DiskGuard implements DiskGate {
       if (areInConflict(this.#lineage.current, lineageOf(admitted))) this.#options.transport().disconnect(peer);
   }
 
+  /** A snapshot does not name its history, so a crash just after its installation must find that name on the disk. */
+  #saveIncomingLineage(index: number, install: () => void): void {
+    const ofSender = this.#snapshotSender === null ? undefined : lineageOf(this.#snapshotSender);
+    if (ofSender !== undefined && this.#lineage.expect(ofSender, index)) {
+      this.#savePeers();
+      void this.#options.opened.peerDisksFile.written.then(install);
+    } else install();
+  }
+
   #inheritLineage(): void {
     const { leader } = this.#replica.coreStatus();
     const ofLeader = leader === null ? undefined : this.peers.holderOf(leader)?.report?.lineage;
@@ -382,7 +398,11 @@ export class DiskGuard implements DiskGate {
   #savePeers(): void {
     if (this.#maySave)
       this.#options.opened.peerDisksFile.set(
-        encodePeerDisks(this.#place, { known: this.peers.known, lineage: this.#lineage.current }),
+        encodePeerDisks(this.#place, {
+          known: this.peers.known,
+          lineage: this.#lineage.current,
+          incoming: this.#lineage.incoming,
+        }),
       );
   }
 

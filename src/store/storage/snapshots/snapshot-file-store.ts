@@ -72,6 +72,7 @@ interface Incoming {
 
 export class SnapshotFileStore implements SnapshotStore {
   onHistoryLost: (error: Error) => void = () => {};
+  beforeInstall: SnapshotStore['beforeInstall'] = (_, install) => install();
   readonly #disk: Disk;
   readonly #dir: string;
   readonly #clusterId: string;
@@ -269,10 +270,12 @@ export class SnapshotFileStore implements SnapshotStore {
       }
       this.#incoming = null;
       this.#completeHistory(incoming, machine, (outcome) =>
-        this.#publish(INCOMING, withHistory(stored, outcome), machine, (error, named) => {
-          if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
-          else done(error, null);
-        }),
+        this.beforeInstall(stored.last.index, () =>
+          this.#publish(INCOMING, withHistory(stored, outcome), machine, (error, named) => {
+            if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
+            else done(error, null);
+          }),
+        ),
       );
     };
     state.finish((syncError) => {
