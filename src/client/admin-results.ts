@@ -11,7 +11,10 @@ export interface ListedMember extends MemberAddress {
 
 export interface AdminRpcMethodResults {
   readonly 'node.credentials': {
-    readonly credentials: readonly CredentialFingerprint[];
+    readonly credentials: readonly (CredentialFingerprint & {
+      readonly kind: Exclude<CredentialFingerprint['kind'], 'limited'>;
+    })[];
+    readonly limitedTokens?: readonly Omit<CredentialFingerprint, 'kind'>[] | undefined;
     readonly hostNames?: readonly string[] | undefined;
   };
   readonly 'fault.set': { readonly rules: number };

@@ -31,7 +31,8 @@ export async function auditCluster(
         errors.set(id, response.kind);
         return;
       }
-      credentials.set(id, response.credentials);
+      const limited = response.limitedTokens?.map((token) => ({ ...token, kind: 'limited' as const })) ?? [];
+      credentials.set(id, [...response.credentials, ...limited]);
       if (response.hostNames !== undefined) hostNames.set(id, response.hostNames);
     }),
   );

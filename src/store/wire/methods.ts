@@ -286,13 +286,14 @@ export const RPC_METHODS = {
       z.object({
         credentials: z.array(
           z.object({
-            kind: z.enum(['client', 'admin', 'peer', 'limited', 'authority', 'etcd-authority']),
+            kind: z.enum(['client', 'admin', 'peer', 'authority', 'etcd-authority']),
             name: z.string(),
             fingerprint: z
               .string()
               .describe("The first 12 digits of the SHA-256 of the token, or of the authority's public key."),
           }),
         ),
+        limitedTokens: z.array(z.object({ name: z.string(), fingerprint: z.string() })).optional(),
         hostNames: z.array(z.string()).optional().describe('Those of the node.json that the node has started with.'),
       }),
     role: 'admin',

@@ -91,7 +91,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
-    'node.credentials': () => ({ credentials: [...(options.credentials?.() ?? [])], hostNames: [...(options.hostNames ?? [])] }),
+    'node.credentials': () => listCredentials(options),
     'node.trustDisk': async () => ({ lifted: (await options.trustDisk?.()) ?? false }),
     ...adminMethods(options.admin),
     'fault.held': async ({ after }) => ({ calls: (await options.heldCalls?.list(after)) ?? [] }),
@@ -113,6 +113,17 @@ function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHa
   return (params: unknown, { role, connection }: RpcCallContext) => {
     if (forAdmins && role !== 'admin') throw new RpcError('FORBIDDEN');
     return run(parseRpcParams(name, params) as never, connection as never);
+  };
+}
+
+/** Limited tokens have a list of their own, since released clients know every `kind` that the other one can have. */
+function listCredentials({ credentials, hostNames = [] }: PublicHandlerOptions): RpcMethodResult<'node.credentials'> {
+  const all = credentials?.() ?? [];
+  const limitedTokens = all.flatMap(({ kind, ...rest }) => (kind === 'limited' ? rest : []));
+  return {
+    credentials: all.flatMap(({ kind, ...rest }) => (kind === 'limited' ? [] : { kind, ...rest })),
+    ...(limitedTokens.length > 0 && { limitedTokens }),
+    hostNames: [...hostNames],
   };
 }
 

@@ -52,6 +52,12 @@ beforeAll(async () => {
 afterAll(() => nodes[Symbol.asyncDispose]());
 
 describe('a limited token', { timeout: 60_000 }, () => {
+  it('is listed apart from the credentials whose kinds released clients know', async () => {
+    const { credentials, limitedTokens } = await (await connect('admin')).call('node.credentials');
+    expect(credentials.map(({ kind }) => kind).sort()).toEqual(['admin', 'client', 'peer']);
+    expect(limitedTokens?.map(({ name }) => name)).toEqual(['app', 'reader', 'lists']);
+  });
+
   it('is refused every method that declares nothing', async () => {
     const [{ call }, etcd] = [await connect('app'), etcdOf('app')];
     const served = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((name) => /client|admin/.test(RPC_METHODS[name].role));
