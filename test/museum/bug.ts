@@ -29,8 +29,6 @@ export type Catcher =
     })
   /** Random walks on the core (test/walks). `breaks` is as for the simulator. */
   | { readonly by: 'walks'; readonly breaks: RegExp }
-  /** The simulator, by the limit of what 99 of 100 seeds take to recover: so many seeds from 1 on, fewer when enough are slow. */
-  | { readonly by: 'recovery'; readonly seeds: number }
   /** A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not what is written there. */
   | { readonly by: 'scenario'; readonly name: string }
   /** A unit test: its file under test, and the beginning of its full name. */

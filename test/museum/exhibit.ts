@@ -28,7 +28,7 @@ async function hunt(bug: Bug, most: number, searches: boolean): Promise<Verdict>
   }
   const remembered = searches ? null : rememberedSeed(bug.name);
   if (caught.by === 'walks') return huntByWalks(caught.breaks, remembered);
-  return caught.by === 'recovery' ? huntBySlowness(caught.seeds) : huntBySeeds(caught, remembered, most, searches);
+  return huntBySeeds(caught, remembered, most, searches);
 }
 
 /** A walk takes a two-hundredth of the time of a seed, and catches less. */
@@ -45,7 +45,9 @@ async function huntByWalks(breaks: RegExp, remembered: number | null): Promise<V
   return { caught: false, seeds: MAX_WALKS, seed: null, how: `${MAX_WALKS} walks pass` };
 }
 
-/** More than one of a hundred seeds must be too slow. */
+const RECOVERY_SEEDS = 300;
+
+/** The control fails if more than one of a hundred seeds is too slow. */
 async function huntBySlowness(seeds: number): Promise<Verdict> {
   const { isSeedSlow, RECOVERY_P99_LIMIT_MS } = await import('./seeds.ts');
   let slow = 0;
@@ -96,9 +98,8 @@ async function control(): Promise<Verdict> {
   const { optionsOf, simulateSeed } = await import('./seeds.ts');
   const { walk } = await import('../walks/walk.ts');
   let seeds = 0;
-  const most = Math.max(0, ...BUGS.map(({ caught }) => (caught.by === 'recovery' ? caught.seeds : 0)));
-  const slowness = most > 0 ? await huntBySlowness(most) : null;
-  if (slowness?.caught) failed.push(slowness.how);
+  const slowness = await huntBySlowness(RECOVERY_SEEDS);
+  if (slowness.caught) failed.push(slowness.how);
   const ran = new Set<string>();
   for (const { caught, name } of BUGS) {
     let scenario: string | undefined;

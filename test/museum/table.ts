@@ -51,7 +51,6 @@ export function summary(verdicts: ReadonlyMap<Bug, Verdict>, control: Verdict | 
 function catcherWords(catcher: Catcher, { seed }: Verdict): string {
   if (catcher.by === 'test') return 'tests';
   if (catcher.by === 'walks') return 'walks';
-  if (catcher.by === 'recovery') return 'seeds';
   return seed === null ? 'scenarios' : 'seeds';
 }
 

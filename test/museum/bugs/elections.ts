@@ -318,7 +318,14 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'asMillis(Math.max(fromMs, toMs))',
       },
     ],
-    caught: { by: 'recovery', seeds: 300 },
+    // Latencies that vary much would break the tie instead.
+    caught: {
+      by: 'simulation',
+      breaks: /a healed cluster makes progress/,
+      nodes: 5,
+      seconds: 3,
+      options: { latencyMs: [10, 12] },
+    },
   },
   {
     name: 'vote-compares-committed-entries',
