@@ -10,12 +10,13 @@
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
  *   `--dir` keeps its million keys in that folder, so that a later run need not write them again.
  */
-import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/ops/transfer/importer.ts';
+
 import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { LIMITS } from '../../src/base/limits.ts';
+import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/ops/transfer/importer.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd } from '../etcd/contenders.ts';

@@ -121,8 +121,7 @@ export class Importer {
     const group = this.#group;
     if (group === null) return;
     this.#group = null;
-    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS)
-      await this.#waitForSlot();
+    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS) await this.#waitForSlot();
     if (!this.stopped) void this.#write(group);
   }
 
