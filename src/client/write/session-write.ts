@@ -185,10 +185,13 @@ export class SessionWrite {
     // release 0.2.0, the error is INTERNAL.
     const endsOnInternal = this.request.method !== 'kv.delete';
     // A delete that found no key has the same reply as the cancellation. It changed nothing, so it counts as cancelled.
-    const hasTakenNumber = await this.#call('kv.delete', params, time, { endsOnInternal }).then(
+    const answer = await this.#call('kv.delete', params, time, { endsOnInternal }).then(
       (response) => !parseRpcResult('kv.delete', response).deleted,
-      (error: unknown) => (isUnanswered(error) ? Promise.reject(error) : false),
+      (error: unknown) => (isUnanswered(error) ? Promise.reject(error) : error),
     );
+    // The write would get the same answer, and take another log entry while later writes wait for it.
+    if (answer instanceof RpcError && answer.kind === 'SESSION_EXPIRED') return this.#fail(answer);
+    const hasTakenNumber = answer === true;
     if (hasTakenNumber) {
       this.#freeNumber();
       order.markCancelled(this.#place);
