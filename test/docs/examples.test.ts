@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
-import { isAsShown, parseExamples, parseTours } from './examples.ts';
+import { insertSetups, isAsShown, parseExamples, parseTours } from './examples.ts';
+import { readPage } from './pages.ts';
+import { SETUPS } from './setups.ts';
 
 const FENCE = '```';
 
@@ -16,8 +18,16 @@ it('reads files and commands in the order of the page, and skips other blocks', 
   ]);
 });
 
-it('reads an unseen command, which may print anything', () => {
-  expect(parseExamples('text\n<!-- unseen: kill $pid -->\ntext')).toMatchObject([{ line: 'kill $pid', output: ['…'] }]);
+it('inserts each setup before the next command that matches, or at the end', () => {
+  const examples = parseExamples(`${FENCE}console\n$ put\n$ get a\n$ get b\n${FENCE}`);
+  const setups = ['get', 'get', null].map((before, at) => ({ before, lines: [`setup ${at}`] }));
+  const lines = ['put', 'setup 0', 'get a', 'setup 1', 'get b', 'setup 2'];
+  expect(insertSetups(examples, setups)).toMatchObject(lines.map((line) => ({ line })));
+  expect(() => insertSetups(examples, [{ before: 'del', lines: [] }])).toThrow('No command begins with "del"');
+});
+
+it.each(Object.entries(SETUPS))('finds the place of every setup of %s', (page, setups) => {
+  expect(() => insertSetups(parseExamples(readPage(page)), setups)).not.toThrow();
 });
 
 it('reads the steps of a tour', () => {

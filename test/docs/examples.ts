@@ -13,6 +13,15 @@ export interface ExampleCommand {
   readonly orderVaries: boolean;
 }
 
+/** Commands that the page does not show. They must succeed, and may print anything. */
+export interface Setup {
+  /** The beginning of the first command after the previous setup that needs them, or null for the end of the page. */
+  readonly before: string | null;
+  readonly lines: readonly string[];
+}
+
+type Example = ExampleFile | ExampleCommand;
+
 /** A row of a table of keys: what the reader types, and the texts that then appear on the screen. */
 export interface TourStep {
   readonly inputs: readonly string[];
@@ -20,26 +29,33 @@ export interface TourStep {
 }
 
 const BLOCK = /^(?: *<!-- (numbers vary|numbers and order vary) -->\n)?( *)```(\w*)(?: title="([^"]+)")?\n(.*?)^\2```$/gms;
-/** A command that the reader does not see, such as one that causes the trouble which the page then repairs. */
-const UNSEEN = /^<!-- unseen: (.*) -->$/gm;
 const NUMBER = String.raw`\d+(?:[.,]\d+)*(?: ?m?s\b)?`;
 
 /** The files and commands of a page, in its order. */
-export function parseExamples(page: string): readonly (ExampleFile | ExampleCommand)[] {
-  return [...page.replace(UNSEEN, '```console\n$$ $1\n…\n```').matchAll(BLOCK)].flatMap(
-    ([, varies, indent = '', language, name, body = '']): (ExampleFile | ExampleCommand)[] => {
-      const text = body.replace(new RegExp(`^${indent}`, 'gm'), '');
-      if (name !== undefined) return [{ name, text }];
-      if (language !== 'console') return [];
-      const [before, ...commands] = text.split(/^\$ /m);
-      if (before !== '') throw new Error(`A console block must begin with "$ ":\n${text}`);
-      return commands.map((command) => {
-        const [line = '', ...output] = command.trimEnd().split(/(?<!\\)\n/);
-        const exitCode = Number(/# exit code (\d+)$/.exec(line)?.[1] ?? 0);
-        return { line, exitCode, output, numbersVary: varies !== undefined, orderVaries: varies === 'numbers and order vary' };
-      });
-    },
-  );
+export function parseExamples(page: string): readonly Example[] {
+  return [...page.matchAll(BLOCK)].flatMap(([, varies, indent = '', language, name, body = '']): Example[] => {
+    const text = body.replace(new RegExp(`^${indent}`, 'gm'), '');
+    if (name !== undefined) return [{ name, text }];
+    if (language !== 'console') return [];
+    const [before, ...commands] = text.split(/^\$ /m);
+    if (before !== '') throw new Error(`A console block must begin with "$ ":\n${text}`);
+    return commands.map((command) => {
+      const [line = '', ...output] = command.trimEnd().split(/(?<!\\)\n/);
+      const exitCode = Number(/# exit code (\d+)$/.exec(line)?.[1] ?? 0);
+      return { line, exitCode, output, numbersVary: varies !== undefined, orderVaries: varies === 'numbers and order vary' };
+    });
+  });
+}
+
+export function insertSetups(examples: readonly Example[], setups: readonly Setup[] = []): readonly Example[] {
+  const remaining = [...examples];
+  const merged = setups.flatMap(({ before, lines }) => {
+    const at = before === null ? remaining.length : remaining.findIndex((each) => 'line' in each && each.line.startsWith(before));
+    if (at === -1) throw new Error(`No command begins with "${before}". Update test/docs/setups.ts.`);
+    const commands = lines.map((line) => ({ line, exitCode: 0, output: ['…'], numbersVary: false, orderVaries: false }));
+    return remaining.splice(0, at + 1).toSpliced(at, 0, ...commands);
+  });
+  return [...merged, ...remaining];
 }
 
 /** Splits a page at its `sh` blocks, whose commands show no output. A part is the lines of such a block, or the text between two. */

@@ -6,8 +6,9 @@ import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished } from 'vitest';
-import { type ExampleCommand, isAsShown, parseExamples } from '../docs/examples.ts';
+import { type ExampleCommand, insertSetups, isAsShown, parseExamples } from '../docs/examples.ts';
 import { ROOT, readPage } from '../docs/pages.ts';
+import { SETUPS } from '../docs/setups.ts';
 
 /** These describe a cluster that may still be settling, so they are repeated until they print what the page shows. */
 const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls|can-stop)\b|^curl |\bjournalctl /;
@@ -107,7 +108,9 @@ export async function expectExamples(page: string, home: string, program?: strin
 /** Runs several pages in one shell. Each step builds on those before it, so the first difference ends the run. */
 export async function followPages(pages: readonly string[], setting: ShellSetting): Promise<void> {
   const shell = openShell(setting);
-  for (const [page, examples] of pages.map((page) => [page, parseExamples(readPage(page))] as const)) {
+  for (const [page, examples] of pages.map(
+    (page) => [page, insertSetups(parseExamples(readPage(page)), SETUPS[page])] as const,
+  )) {
     for (const example of examples) {
       if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
       const mismatch = 'name' in example ? null : await findMismatch(shell, example);

@@ -1,0 +1,68 @@
+/** Commands that run between the examples of the operator's pages. Most cause the trouble that the page then repairs. */
+import type { Setup } from './examples.ts';
+
+export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
+  'docs/operate/deploy.md': [
+    // The service must come back after a crash.
+    { before: 'ssh host1 sudo journalctl', lines: ['ssh host2 sudo systemctl kill --signal=KILL raftkv'] },
+  ],
+  'docs/operate/monitoring.md': [{ before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] }],
+  'docs/operate/disks.md': [
+    {
+      before: 'raftkv-tui doctor',
+      lines: ['raftkv-tui can-stop n2 --wait 1m --cluster ./prod && ssh host2 sudo rm -r /var/lib/raftkv/data/wal'],
+    },
+  ],
+  'docs/operate/upgrades.md': [
+    // Begin with the previous release, and with n3 as the leader.
+    {
+      before: 'sh upgrade.sh n1 host1',
+      lines: [
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.4.0.tgz host1: && scp raftkv-tui-0.4.0.tgz host2: && scp raftkv-tui-0.4.0.tgz host3:',
+        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.4.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait; rm -f prod/life.json",
+        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.4.0'; }",
+      ],
+    },
+    // Store something that the previous release cannot read.
+    {
+      before: 'for i in 1 2 3; do sh downgrade.sh n$i host$i',
+      lines: [
+        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && seq 200 | sed 's/.*/batch:&\\t1/' > keys.tsv && raftkv-tui import keys.tsv --cluster ./prod && raftkv-tui del --prefix batch: --yes --cluster ./prod && ssh host1 sudo test -e /var/lib/raftkv/data/format.json",
+      ],
+    },
+    // The later pages need the current release.
+    {
+      before: null,
+      lines: [
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod',
+        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.5.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
+      ],
+    },
+  ],
+  'docs/operate/members.md': [
+    // The folder comes from a computer that has Node in another place.
+    {
+      before: 'sh push.sh prod n4=host4',
+      lines: ["sed -i 's|^ExecStart=[^ ]*|ExecStart=/opt/homebrew/bin/node|' prod/n4/raftkv.service"],
+    },
+    {
+      before: 'raftkv-tui can-stop n2',
+      lines: [
+        "raftkv-tui can-stop n3 --wait 1m --cluster ./prod && ssh host3 'sudo systemctl stop raftkv && sudo rm -r /etc/raftkv /var/lib/raftkv'",
+      ],
+    },
+  ],
+  'docs/operate/backup.md': [
+    // A machine that has another node refuses the folder.
+    {
+      before: 'for host in host1 host3 host4',
+      lines: ["sh push.sh prod2 n1=host1 2>&1 | grep 'Nothing was changed: this machine has n2'"],
+    },
+    {
+      before: 'ssh host2 sudo systemctl stop raftkv',
+      lines: [
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod2 && ssh host1 sudo systemctl stop raftkv && ssh host3 sudo systemctl stop raftkv',
+      ],
+    },
+  ],
+};
