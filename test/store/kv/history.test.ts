@@ -195,6 +195,18 @@ describe('the history of the store', () => {
   });
 });
 
+it.each([
+  { valueBytes: 1, writes: 50_010, kept: 50_000 },
+  // Each change counts its key and value twice, as the old and the new version.
+  { valueBytes: 4_095, writes: 3_000, kept: (16 * 2 ** 20) / (2 * 4_096) },
+])('keeps $kept changes by default, with values of $valueBytes bytes', ({ valueBytes, writes, kept }) => {
+  const machine = new KvMachine();
+  const data = encodeKvCommand({ type: 'put', key: 'k', value: 'v'.repeat(valueBytes), request: null });
+  for (let index = 1; index <= writes; index += 1)
+    machine.apply({ index: asLogIndex(index), term: asTerm(1), kind: 'command', time: asWallClockTime(0), data });
+  expect(machine.history.newest - machine.history.compactedBelow).toBe(kept);
+});
+
 describe('a revision that cannot be read', () => {
   const pair = new Pair({ changes: 3, units: 1_000 });
   for (let i = 0; i < 10; i += 1) pair.apply({ type: 'put', key: 'k', value: String(i), request: null });

@@ -162,6 +162,18 @@ describe('a limited token', { timeout: 60_000 }, () => {
     }
   });
 
+  it('shares the quota with all other tokens', async () => {
+    await using small = new EtcdNodes();
+    small.write('limited.token', TOKENS);
+    await small.start(1, {}, { quotaBytes: 2_000 });
+    const { call } = await connect('app', small.urlOf(0));
+    const put = () => call('kv.put', { key: 'app/1', value: 'v'.repeat(500) });
+    await small.own(0, 'kv.put', { key: 'z/1', value: 'v'.repeat(1_800) });
+    await expect(put()).rejects.toMatchObject({ kind: 'STORAGE_FULL' });
+    await small.own(0, 'kv.delete', { key: 'z/1' });
+    await expect(put()).resolves.toMatchObject({ revision: 3 });
+  });
+
   it('is told why a reader gets no lease', async () => {
     await expect((await connect('reader')).call('lease.grant', { ttlMs: 60_000 })).rejects.toThrow(
       'The token "reader" may not use leases, which need the right to write. It may read all keys.',
