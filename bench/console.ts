@@ -4,7 +4,6 @@
  * Needs `npm run build`.
  * `full`: keys while 64 clients write as fast as they can. `--warm`: seconds before a figure of processor time, while V8 compiles
  * what turns out to be run often. `--program`: another build, to be measured in turn.
- * Figures: docs/internals/performance.md.
  */
 import { type ChildProcess, execFileSync, spawn as spawnProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';

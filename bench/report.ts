@@ -3,7 +3,8 @@
  * and an idle machine.
  * Run with: npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan]
  * `--plan` lists the sections with their estimated durations, and measures nothing.
- * Exit code 1 if a benchmark fails. Its section stays as it is; a broken bound of the overload is written.
+ * If a benchmark fails or hangs, its section keeps its earlier figures and the report continues. Figures that break a
+ * benchmark's own bound are written. In both cases the exit code is 1.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,11 +14,13 @@ import { join } from 'node:path';
 import { errorMessageOf } from '../src/base/cluster-error.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
+import { describeMachine } from './machine.ts';
 import { replaceSection } from './report/page.ts';
 import { type Run, sectionsFor } from './report/sections.ts';
 import { BROKEN_BOUND_EXIT_CODE, type Result, samplesTable } from './samples.ts';
 
 const ROOT = join(import.meta.dirname, '..');
+const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const { values } = argumentsOf(import.meta.filename, {
   only: { type: 'string' },
   rounds: { type: 'string', default: '5' },
@@ -30,6 +33,8 @@ const settings = { rounds: Number(values.rounds), seconds: Number(values.seconds
 const sections = sectionsFor(settings);
 const names = values.only?.split(',') ?? Object.keys(sections);
 const cleanup = new Cleanup();
+const failed: string[] = [];
+const outOfBounds = new Set<string>();
 
 function refuse(problem: string): never {
   console.error(problem);
@@ -46,32 +51,34 @@ function describe({ command, times = 1 }: Run): string {
   return `\`npm run bench -- ${command}\`${times > 1 ? `, ${times} times` : ''}`;
 }
 
-/** Null if the benchmark failed. */
-async function runOnce(command: string): Promise<readonly Result[] | null> {
+/** Null if the benchmark failed, or was stopped because it took far longer than its estimate. */
+async function runOnce({ command, seconds }: Run): Promise<readonly Result[] | null> {
   let closed: Promise<unknown[]> | null = null;
   // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its clusters.
   cleanup.add(() => closed);
-  const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '));
+  const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '), { timeout: Math.ceil(60 + 3 * seconds) * 1_000 });
   const results: Result[] = [];
   child.on('message', (result: Result) => results.push(result));
   closed = once(child, 'close');
   const [code] = await closed;
   if (code !== 0) process.exitCode = 1;
+  if (code === BROKEN_BOUND_EXIT_CODE) outOfBounds.add(command);
   return code === 0 || code === BROKEN_BOUND_EXIT_CODE ? results : null;
 }
 
 async function measure(runs: readonly Run[]): Promise<string | null> {
   const results: Result[] = [];
-  for (const { command, times = 1 } of runs) {
-    for (let round = 0; round < times; round += 1) {
-      const more = await runOnce(command);
+  for (const run of runs) {
+    for (let round = 0; round < (run.times ?? 1); round += 1) {
+      const more = await runOnce(run);
       if (more === null) return null;
       results.push(...more);
     }
   }
   const lines = results.flatMap((result) => ('line' in result ? result.line : []));
   const samples = results.filter((result) => 'what' in result);
-  const caption = `Measured on ${new Date().toISOString().slice(0, 10)} with ${runs.map(describe).join('; ')}.`;
+  const date = new Date().toISOString().slice(0, 10);
+  const caption = `Version ${version}, measured on ${date} with ${runs.map(describe).join('; ')}.\n\n${describeMachine()}`;
   return [caption, lines.join('\n').trim(), samples.length > 0 ? samplesTable(samples) : ''].filter(Boolean).join('\n\n');
 }
 
@@ -91,6 +98,10 @@ for (const name of values.plan ? [] : names) {
   console.log(`\n## ${name}\n`);
   const from = performance.now();
   const text = await measure(runsOf(name));
-  if (text !== null) writeFileSync(values.page, replaceSection(readFileSync(values.page, 'utf8'), name, text));
+  if (text === null) failed.push(name);
+  else writeFileSync(values.page, replaceSection(readFileSync(values.page, 'utf8'), name, text));
   console.log(`\n${name}: ${text === null ? 'FAILED' : 'written'} after ${((performance.now() - from) / 1_000).toFixed(0)} s`);
 }
+for (const command of outOfBounds) console.error(`A figure is outside of its bound in: npm run bench -- ${command}`);
+if (failed.length > 0) console.error(`Some sections keep their earlier figures. Measure them with --only ${failed.join(',')}`);
+if (!values.plan) console.log('To update the READMEs from bench/results.md, run: npm run docs');

@@ -13,14 +13,14 @@
  * - limit: one client against three bare processes that only pass a message over ws and sync it
  */
 import { writeFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import { BENCH_MIXES } from '../../src/ops/commands/programs/lab.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { describeMachine } from '../machine.ts';
 import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
-import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
+import { etcdMissing } from './etcd-cluster.ts';
 import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
 import { type Measured, measureInTurn, prepare } from './measure.ts';
 
@@ -65,7 +65,7 @@ const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-etcd-');
 const rows: Row[] = [];
 try {
-  printMarkdown(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}.\n`);
+  console.log(`${describeMachine()}\n`);
   printMarkdown(tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs', 'leader MiB']));
   for (const nodes of values.nodes.split(',').map(Number)) await compareAt(nodes);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);

@@ -42,7 +42,7 @@ if (problem !== null) {
 }
 
 try {
-  if (wanted.includes('etcd')) printMarkdown(`etcd is ${etcdVersion()}.\n`);
+  if (wanted.includes('etcd')) console.log(`etcd is ${etcdVersion()}.\n`);
   const costs = ['leader MiB', 'idle: % of a core', 'a get from each at once, s', 'elections', 'failed'];
   printMarkdown(tableHead(['store', 'clients', 'watches', 'step', 'step, s', ...costs]));
   for (const [key, { name, start }] of Object.entries(STORES).filter(([each]) => wanted.includes(each))) {

@@ -5,11 +5,11 @@
  * `launch`, `restart`: from the command (etcd: from its processes) to the first acknowledged put; `kill`, `pause`: from SIGKILL or
  * SIGSTOP of the leader to the next acknowledged put. `restart` fills both with `--keys` first, writes a while, and tells of memory.
  */
-import { cpus } from 'node:os';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
+import { describeMachine } from '../machine.ts';
 import { formatSamples, printMarkdown, tableHead, tableRow } from '../samples.ts';
-import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
+import { etcdMissing } from './etcd-cluster.ts';
 import { Etcds, Ours, type Pair, type Subject } from './subjects.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -36,7 +36,7 @@ const subjects: readonly Subject[] = [new Ours(home, nodes, cleanup), new Etcds(
 type Trial = (subject: Subject, trial: number) => Promise<number>;
 
 try {
-  console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}`);
+  console.log(`${describeMachine()}\n`);
   printMarkdown(tableHead([`${nodes} nodes, median (range)`, 'this store', 'etcd']));
   if (wanted.includes('launch')) tell('launch to the first accepted put', await inTurn(launch));
   if (wanted.includes('kill') || wanted.includes('pause')) await losses();

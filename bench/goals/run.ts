@@ -1,18 +1,18 @@
 /**
- * The loads in which users wait, on three nodes: this build beside another one and beside etcd, as ratios of paired rounds.
+ * The loads in which users wait, on three nodes: this build beside etcd and, if given, another build, as ratios of paired rounds.
  * It takes about a quarter of an hour, and needs Linux and etcd.
- * Run with: npm run bench -- goals OTHER_CLONE [--only PART,PART] [--rounds 5] [--records N] [--keys N] [--dir DIR]
+ * Run with: npm run bench -- goals [OTHER_CLONE] [--only PART,PART] [--rounds 5] [--records N] [--keys N] [--dir DIR]
  * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each build's own command. etcd gets
  *   them as transactions of the size of a batch, as many at a time.
  * - transactions: the same, but this build imports with --transactions.
  * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to 1,000 keys on 16 connections.
+ * The other two parts need OTHER_CLONE:
  * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
  *   `--dir` keeps its million keys in that folder, so that a later run need not write them again.
  */
 
 import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { LIMITS } from '../../src/base/limits.ts';
@@ -21,14 +21,15 @@ import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd } from '../etcd/contenders.ts';
 import { EtcdClient } from '../etcd/etcd-client.ts';
-import { etcdMissing, etcdVersion } from '../etcd/etcd-cluster.ts';
+import { etcdMissing } from '../etcd/etcd-cluster.ts';
 import { type Measurable, type Measured, measureInTurn, prepare, residentMiB } from '../etcd/measure.ts';
+import { describeMachine } from '../machine.ts';
 import { keyAt, valueAt } from '../million/load.ts';
 import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { BuildCluster } from './build-cluster.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
-  only: { type: 'string', default: 'import,transactions,memory,put,restart' },
+  only: { type: 'string' },
   dir: { type: 'string' },
   rounds: { type: 'string', default: '5' },
   records: { type: 'string', default: '200000' },
@@ -36,12 +37,14 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
 });
 const [rounds, records, keys] = [Number(values.rounds), Number(values.records), Number(values.keys)];
 const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
+const hasOther = positionals.length > 0;
+const RIVALS = hasOther ? (['other', 'etcd'] as const) : (['etcd'] as const);
+const NAMES = { other: 'the other build', etcd: 'etcd' };
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   import: () => compareImports([], IMPORT_IN_FLIGHT / LIMITS.batchWrites),
   transactions: () => compareImports(['--transactions'], MAX_TRANSACTIONS_IN_FLIGHT),
   memory: compareMemory,
-  put: comparePuts,
-  restart: compareRestarts,
+  ...(hasOther && { put: comparePuts, restart: compareRestarts }),
 };
 const PUT_ROUNDS = 12;
 const PUT_SECONDS = 0.4;
@@ -53,11 +56,11 @@ const FILLERS = 4;
 /** The figure of each round, by store. */
 type Figures = Readonly<Record<'own' | 'other' | 'etcd', number[]>>;
 
-const parts = values.only.split(',');
-const isUsageRight = positionals.length === 1 && parts.every((part) => Object.hasOwn(PARTS, part));
+const parts = values.only?.split(',') ?? Object.keys(PARTS);
+const isUsageRight = positionals.length <= 1 && parts.every((part) => Object.hasOwn(PARTS, part));
 const problem = isUsageRight
   ? etcdMissing()
-  : 'Name the folder of the other build, and only import, transactions, memory, put or restart. See --help.';
+  : 'The parts are import, transactions and memory. With the folder of one other build, there are also put and restart. See --help.';
 if (problem !== null) {
   console.error(problem);
   process.exit(2);
@@ -66,10 +69,11 @@ if (problem !== null) {
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-goals-');
 try {
-  printMarkdown(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, etcd ${etcdVersion()}.\n`);
-  printMarkdown(tableHead(['what', 'this build', 'other build', 'etcd', 'ratio to the other build', 'ratio to etcd']));
+  console.log(`${describeMachine()}\n`);
+  const rivals = RIVALS.map((side) => NAMES[side]);
+  printMarkdown(tableHead(['what', 'this build', ...rivals, ...rivals.map((name) => `ratio to ${name}`)]));
   for (const part of parts) await PARTS[part]?.();
-  printMarkdown(
+  console.log(
     '\nFigures are medians. A ratio is the median over the pairs of rounds, with its 95 % interval unless it says otherwise.',
   );
 } finally {
@@ -94,7 +98,7 @@ async function measureNewClusters(
   measure: (store: BuildCluster | Contender, side: keyof Figures) => Promise<number>,
 ): Promise<Figures> {
   const figures = noFigures();
-  for (const side of inTurn(['own', 'other', 'etcd'] as const)) {
+  for (const side of inTurn(['own', ...RIVALS] as const)) {
     const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
     figures[side].push(await measure(store, side));
     await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
@@ -211,8 +215,10 @@ function noFigures(): Figures {
   return { own: [], other: [], etcd: [] };
 }
 
-function printRow(what: string, { own, other, etcd }: Figures): void {
-  const medians = [own, other, etcd].map((figures) => (figures.length === 0 ? '' : formatFigure(median(figures))));
-  const ratios = [other, etcd].map((figures) => (figures.length === 0 ? '' : formatRatios(own, figures)));
+function printRow(what: string, all: Figures): void {
+  const { own } = all;
+  const rivals = RIVALS.map((side) => all[side]);
+  const medians = [own, ...rivals].map((figures) => (figures.length === 0 ? '' : formatFigure(median(figures))));
+  const ratios = rivals.map((figures) => (figures.length === 0 ? '' : formatRatios(own, figures)));
   printMarkdown(tableRow([what, ...medians, ...ratios]));
 }

@@ -9,6 +9,7 @@ import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
 import { commandSections, globalFlagList } from './command-reference.ts';
+import { headlineTable } from './headlines.ts';
 import { code, table } from './markdown.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
@@ -76,6 +77,8 @@ const screensOf = (page: string): readonly Part[] =>
   ]);
 
 const PARTS: readonly Part[] = [
+  ['../README.md', 'figures', () => headlineTable(readPage('bench/results.md'), 'en')],
+  ['../README.zh-CN.md', 'figures', () => headlineTable(readPage('bench/results.md'), 'zh')],
   ...MANUAL_PAGES.flatMap(screensOf),
   ['reference/commands.md', 'flags', globalFlagList],
   ['reference/commands.md', 'commands', commandSections],

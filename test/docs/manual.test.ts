@@ -12,7 +12,7 @@ import { fakeClusterStatus, fakeIds } from '../support/fake-picture.ts';
 import { anchorOf } from './markdown.ts';
 import { MANUAL_PAGES, ROOT, readPage as read } from './pages.ts';
 
-const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', ...MANUAL_PAGES];
+const PAGES = ['CONTRIBUTING.md', 'README.md', 'README.zh-CN.md', 'bench/README.md', 'bench/results.md', ...MANUAL_PAGES];
 const FAULT_CAPABILITIES = ['process-faults', 'link-faults', 'client-faults', 'node-faults', 'power-loss'] as const;
 /** Paths on a page start at the root of the repository or at src/. */
 const BASES = ['', 'src'];
@@ -118,18 +118,6 @@ it('has the same code, figures and links in the Chinese README', () => {
     links: found(prose(page), /\]\((?!README)([^)]+)\)/g),
   });
   expect(facts('README.zh-CN.md')).toEqual(facts('README.md'));
-});
-
-it("takes the README's figures from the page on performance", () => {
-  const numbersIn = (text: string): readonly string[] => found(text.replace(/(?<=\d),(?=\d{3})/g, ''), /(\d+)/g);
-  const [, section = ''] = /\n## Figures\n(.*?)\n## /s.exec(read('README.md')) ?? [];
-  const figures = numbersIn(found(section, /^(\|.*)$/gm).join(' '));
-  expect(figures.length).toBeGreaterThan(5);
-  const measured = numbersIn(read('docs/internals/performance.md'));
-  expect(
-    figures.filter((figure) => !measured.includes(figure)),
-    'figures to update in both READMEs',
-  ).toEqual([]);
 });
 
 it('declares exactly the packages that the source imports, and gives the reason for each in the README', () => {

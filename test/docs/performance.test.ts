@@ -1,10 +1,11 @@
-/** `npm run bench -- report` can write each of its sections into bench/results.md, which the page on performance sums up. */
+/** `npm run bench -- report` can write each of its sections into bench/results.md, from which the READMEs take their figures. */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
 import { replaceSection } from '../../bench/report/page.ts';
 import { sectionsFor } from '../../bench/report/sections.ts';
 import { formatRatios, medianInterval, samplesTable } from '../../bench/samples.ts';
+import { headlineTable } from './headlines.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
@@ -15,12 +16,18 @@ it('has no table that the report does not write', () => {
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
 });
 
-it('takes the figures of the page on performance from the results', () => {
-  const numbersIn = (page: string): readonly string[] =>
-    (read(page).match(/^\|.*/gm) ?? []).flatMap((row) => row.replace(/`.*?`/g, '').match(/\d+(?:[.,]\d+)*/g) ?? []);
-  const [shown, measured] = [numbersIn('docs/internals/performance.md'), numbersIn('bench/results.md')];
-  expect(shown.length).toBeGreaterThan(100);
-  expect(shown.filter((figure) => !measured.includes(figure))).toEqual([]);
+it.each([
+  ['1,434; 1,518', '0.95', '1,434 | 1,518'],
+  ['1,434; 1,518', '1.01', ' | '],
+  ['3,000; 1,500', '2.50', ' | '],
+])('shows the pair %s beside the ratio %s only if they agree', (pair, ratio, shown) => {
+  const row = `| 3 | keep-alive | 64 / 64 | ${ratio} | ${pair} |`;
+  const page = replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio | ops/s |\n${row}`);
+  expect(headlineTable(page, 'en')).toContain(`lease renewals per second, 64 clients | ${shown} | ${ratio} |`);
+});
+
+it('refuses results that lack a figure of the README', () => {
+  expect(() => headlineTable(replaceSection(read('bench/results.md'), 'memory', ''), 'en')).toThrow('The section memory');
 });
 
 it('runs only benchmarks that exist', () => {
