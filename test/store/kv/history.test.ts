@@ -202,8 +202,7 @@ it.each([
 ])('keeps $kept changes by default, with values of $valueBytes bytes', ({ valueBytes, writes, kept }) => {
   const machine = new KvMachine();
   const data = encodeKvCommand({ type: 'put', key: 'k', value: 'v'.repeat(valueBytes), request: null });
-  for (let index = 1; index <= writes; index += 1)
-    machine.apply({ index: asLogIndex(index), term: asTerm(1), kind: 'command', time: asWallClockTime(0), data });
+  for (let index = 1; index <= writes; index += 1) machine.apply(asLogIndex(index), data);
   expect(machine.history.newest - machine.history.compactedBelow).toBe(kept);
 });
 

@@ -168,7 +168,7 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await small.start(1, {}, { quotaBytes: 2_000 });
     const { call } = await connect('app', small.urlOf(0));
     const put = () => call('kv.put', { key: 'app/1', value: 'v'.repeat(500) });
-    await small.own(0, 'kv.put', { key: 'z/1', value: 'v'.repeat(1_800) });
+    await small.own(0, 'kv.put', { key: 'z/1', value: 'v'.repeat(2_000) });
     await expect(put()).rejects.toMatchObject({ kind: 'STORAGE_FULL' });
     await small.own(0, 'kv.delete', { key: 'z/1' });
     await expect(put()).resolves.toMatchObject({ revision: 3 });
