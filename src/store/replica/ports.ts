@@ -100,8 +100,8 @@ export interface SnapshotStore {
   readonly newest: SnapshotWithHistory | null;
   /** Called before a snapshot becomes valid without its history. A later warning could be lost in a crash. */
   onHistoryLost: (error: Error) => void;
-  /** Called with the last index of a received snapshot, which becomes valid only after `install` is called. */
-  beforeInstall: (index: LogIndex, install: () => void) => void;
+  /** A snapshot becomes valid only after this has succeeded. `receivedIndex` is its last index, or null if it is the node's own. */
+  beforePublish: (receivedIndex: LogIndex | null, done: ErrorFirstCallback) => void;
   /**
    * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable and was read back without
    * errors, or with null if the write was cancelled. Only one snapshot is written at a time.

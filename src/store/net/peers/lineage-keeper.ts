@@ -34,12 +34,11 @@ export class LineageKeeper {
     if (!areInConflict(this.#lineage, incoming)) this.#replace(merge(this.#lineage, incoming));
   }
 
-  /** Returns whether a snapshot up to `index` has a term or name that is new here, and must be saved before it is installed. */
-  expect(ofLeader: Lineage, index: number): boolean {
+  /** Keeps the lineage of a snapshot up to `index` as `incoming`, if it has a term or name that is new here. */
+  expect(ofLeader: Lineage, index: number): void {
     const incoming = cutAfter(ofLeader, index);
     const isNew = termsAndNames(merge(this.#lineage, incoming)) !== termsAndNames(this.#lineage);
     if (isNew) this.incoming = incoming;
-    return isNew;
   }
 
   /** Takes the part that this node cannot read in its own log from its leader, which may have sent it as a snapshot. */

@@ -74,7 +74,7 @@ export class MembersFileWriter {
     this.#text = known === null ? '' : formatMembersFile(known);
   }
 
-  get written(): Promise<void> {
+  get written(): Promise<unknown> {
     return this.#file.written;
   }
 

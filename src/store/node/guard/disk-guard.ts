@@ -37,6 +37,7 @@ import { type AdmittedProcess, PeerDisks } from '../../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../../net/peers/peer-transport.ts';
 import type { RaftMessage, RaftStatus } from '../../raft/messages.ts';
 import { describeHalt, type Halt, isVerdict } from '../../replica/halt.ts';
+import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 import { createId, type DataPlace, DISK_FILE, encodeOwnDisk, encodePeerDisks, readPeerDisks } from '../data/disk-files.ts';
@@ -111,7 +112,7 @@ export class DiskGuard implements DiskGate {
       this.#dropOtherHistories();
     });
     this.#lineage.incoming = incoming;
-    opened.snapshots.beforeInstall = (index, install) => this.#saveIncomingLineage(index, install);
+    opened.snapshots.beforePublish = (receivedIndex, done) => this.#saveLineage(receivedIndex, done);
     this.peers = new PeerDisks({
       known,
       lineage: () => this.#lineage.current,
@@ -306,13 +307,13 @@ export class DiskGuard implements DiskGate {
       if (areInConflict(this.#lineage.current, lineageOf(admitted))) this.#options.transport().disconnect(peer);
   }
 
-  /** A snapshot does not name its history, so a crash just after its installation must find that name on the disk. */
-  #saveIncomingLineage(index: number, install: () => void): void {
+  /** A snapshot does not name its history, so a start from it must find that name on the disk. */
+  #saveLineage(receivedIndex: number | null, done: ErrorFirstCallback): void {
     const ofSender = this.#snapshotSender === null ? undefined : lineageOf(this.#snapshotSender);
-    if (ofSender !== undefined && this.#lineage.expect(ofSender, index)) {
-      this.#savePeers();
-      void this.#options.opened.peerDisksFile.written.then(install);
-    } else install();
+    if (receivedIndex !== null && ofSender !== undefined) this.#lineage.expect(ofSender, receivedIndex);
+    this.#savePeers();
+    if (this.#maySave) void this.#options.opened.peerDisksFile.written.then(done);
+    else done(new Error('the node is not running on this folder'));
   }
 
   #inheritLineage(): void {
@@ -413,8 +414,7 @@ export class DiskGuard implements DiskGate {
     const halt = this.hasHaltedForGood ? (this.#replica.halted ?? undefined) : undefined;
     const text = encodeOwnDisk(this.#place, { history: opened.ownDisk.history, life, halt, outdated: this.#outdated });
     opened.ownDiskFile.set(text);
-    await opened.ownDiskFile.written;
-    this.#mustSaveAgain = opened.ownDiskFile.stored !== text;
+    this.#mustSaveAgain = (await opened.ownDiskFile.written) !== null;
     if (this.#mustSaveAgain || !this.#maySave) return;
     this.life.markSaved(life);
     for (const peer of this.peers.known.keys())

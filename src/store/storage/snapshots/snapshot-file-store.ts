@@ -72,7 +72,7 @@ interface Incoming {
 
 export class SnapshotFileStore implements SnapshotStore {
   onHistoryLost: (error: Error) => void = () => {};
-  beforeInstall: SnapshotStore['beforeInstall'] = (_, install) => install();
+  beforePublish: SnapshotStore['beforePublish'] = (_, done) => done(null);
   readonly #disk: Disk;
   readonly #dir: string;
   readonly #clusterId: string;
@@ -270,12 +270,10 @@ export class SnapshotFileStore implements SnapshotStore {
       }
       this.#incoming = null;
       this.#completeHistory(incoming, machine, (outcome) =>
-        this.beforeInstall(stored.last.index, () =>
-          this.#publish(INCOMING, withHistory(stored, outcome), machine, (error, named) => {
-            if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
-            else done(error, null);
-          }),
-        ),
+        this.#publish(INCOMING, withHistory(stored, outcome), machine, (error, named) => {
+          if (error === null) done(null, { next: 0, loaded: { snapshot: named, machine } });
+          else done(error, null);
+        }),
       );
     };
     state.finish((syncError) => {
@@ -362,13 +360,26 @@ export class SnapshotFileStore implements SnapshotStore {
     if (snapshot.historyError !== undefined) this.onHistoryLost(snapshot.historyError);
     // An older release would take a snapshot with binary keys for damage.
     const mark = (next: ErrorFirstCallback): void => this.#formatMark.raise(usesBinaryKeys ? ANY_KEYS_FORMAT : 0, next);
-    runInSequence([mark, (next) => this.#rename(temporary, name, next)], (error) => {
+    const prepare = (next: ErrorFirstCallback): void =>
+      runInSequence([(then) => this.beforePublish(temporary === INCOMING ? snapshot.last.index : null, then), mark], (error) => {
+        if (error === null) next(null);
+        else this.#discard(temporary, name, () => next(error));
+      });
+    runInSequence([prepare, (next) => this.#rename(temporary, name, next)], (error) => {
       if (error !== null) return done(error, null);
       this.#names = [...this.#names.filter((each) => each !== name), name].sort();
       this.#sizes.set(name, snapshot);
       this.#damaged.delete(name);
       if (this.#newest === null || snapshot.last.index >= this.#newest.last.index) this.#newest = snapshot;
       done(null, snapshot);
+    });
+  }
+
+  /** Frees the room of a snapshot that will not get its name. Its history has one already. */
+  #discard(temporary: string, name: string, done: () => void): void {
+    this.#disk.unlink(`${this.#dir}/${temporary}`, () => {
+      if (this.#names.includes(name)) done();
+      else this.#disk.unlink(`${this.#dir}/${historyFileName(name)}`, done);
     });
   }
 

@@ -274,6 +274,44 @@ describe('the files of the guard', () => {
   const edit = (id: string, name: string, change: (text: string) => string): void =>
     writeFileSync(join(data(id), name), change(readFileSync(join(data(id), name), 'utf8')));
 
+  it.each([
+    ['its own', 0],
+    ["the leader's", 60],
+  ])(
+    'name a new term before %s snapshot may replace its entries',
+    async (_, missedWrites) => {
+      const write = async (count: number): Promise<void> => {
+        for (let each = 0; each < count; each += 1) await put('n1', `k${each}`);
+      };
+      const snapshots = () => readdirSync(join(data('n3'), 'snap')).filter((name) => !name.endsWith('.tmp'));
+      const draft = join(data('n3'), 'peer-disks.json.tmp');
+      for (const id of THREE) configure(id, THREE, { snapshotEntries: 20 });
+      await start(...THREE);
+      await settled();
+      await lead('n2');
+      await stop('n3');
+      const create = nodeFsDisk.create.bind(nodeFsDisk);
+      const failing = vi
+        .spyOn(nodeFsDisk, 'create')
+        .mockImplementation((path, done) => (path === draft ? done(new Error('no room'), null) : create(path, done)));
+      onTestFinished(() => failing.mockRestore());
+      await lead('n1');
+      await write(missedWrites);
+      await start('n3');
+      await reaches('n3', { leader: 'n1' });
+      await write(30);
+      await reaches('n3', { snapshotFailure: { count: expect.any(Number) } });
+      expect(snapshots()).toEqual([]);
+
+      failing.mockRestore();
+      await write(50);
+      await eventually(() => expect(snapshots()).not.toEqual([]));
+      const { lineage } = JSON.parse(readFileSync(join(data('n3'), 'peer-disks.json'), 'utf8'));
+      expect(lineage.at(-1)[0]).toBe((await status('n1')).term);
+    },
+    60_000,
+  );
+
   it('are ignored if a digit has changed, and a verdict that release 0.4.0 has stored is judged again', async () => {
     await create(THREE);
     await knows('n1', 'n2');
