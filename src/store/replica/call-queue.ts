@@ -11,8 +11,9 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type Millis, type WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
-import { encodeBatch, fitsInBatch } from '../kv/batch-text.ts';
+import { encodeBatch, fitsInBatch, splitBatch } from '../kv/batch-text.ts';
 import { hasBinaryKeys } from '../kv/binary-key-text.ts';
+import { decodeKvCommand } from '../kv/command-text.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { BATCH_FEATURE, explainMemberBlockingFeatures } from '../raft/members/features.ts';
@@ -28,6 +29,9 @@ const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 const CONGESTED_RETRY_MS = 250;
 const CANNOT_COMMIT_IN_TIME =
   'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
+
+/** After a restart, much of the log may be unapplied. Only writes near its end still have callers. */
+const MAX_INHERITED_WRITES = 10_000;
 
 interface AppliedState {
   readonly machine: Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
@@ -49,6 +53,8 @@ export class CallQueue {
   #heldUnits = 0;
   /** No unapplied entry up to this one has binary keys, as long as this node leads in that term. */
   #textOnlyTo = { term: 0, index: 0 };
+  /** The last term in which this node has recorded the writes that it has inherited as the leader. */
+  #inheritedIn = 0;
   proposals: QueuedProposal[] = [];
   reads: QueuedLinearizableRead[] = [];
 
@@ -92,10 +98,11 @@ export class CallQueue {
     return this.#heldUnits > 0 && this.#admission.hasRoom;
   }
 
-  /** If this leader has appended or applied an earlier attempt of the write, gives the call that outcome and returns true. */
+  /** If this leader's log or state has an earlier attempt of the write, gives the call that outcome and returns true. */
   answerRetry({ deadline, done, request }: Pick<QueuedProposal, 'deadline' | 'done' | 'request'>): boolean {
     const core = this.#core;
     if (request === null || !core.isLeader) return false;
+    if (this.#inheritedIn !== core.term) this.#inheritWrites();
     if (this.#pendingReplies.join(request, core.term, deadline, done)) return true;
     const kept = this.#applied.machine.keptReply(request.session, request.sequence);
     if (kept === null) return false;
@@ -111,6 +118,19 @@ export class CallQueue {
   failPendingCalls(error: ErrorKind): void {
     for (const { done } of this.proposals.splice(0)) done({ ok: false, error });
     for (const { done } of this.reads.splice(0)) done({ ok: false, error });
+  }
+
+  #inheritWrites(): void {
+    const core = this.#core;
+    this.#inheritedIn = core.term;
+    for (let index = core.lastIndex, count = 0; index > this.#applied.index && count < MAX_INHERITED_WRITES; index--) {
+      const [entry] = core.entries(index, 1);
+      if (entry?.kind !== 'command' || entry.term === core.term) continue;
+      const commands = splitBatch(entry.data).map(decodeKvCommand);
+      const requests = commands.map((command) => (command !== null && 'request' in command ? command.request : null));
+      this.#pendingReplies.inherit({ index, term: entry.term }, core.term, requests);
+      count += requests.length;
+    }
   }
 
   #propose(now: Millis): void {

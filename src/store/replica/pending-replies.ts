@@ -21,6 +21,8 @@ interface WaitingCall extends Pick<QueuedProposal, 'deadline' | 'done'> {
 }
 interface WaitingProposal {
   readonly at: LogEntryId;
+  /** The term in which this node, as the leader, has appended or inherited the entry. It stays in the log throughout that term. */
+  leaderTerm: Term;
   /** The numbers of the entry's writes, in its order. */
   readonly requests: readonly (SessionRequestId | null)[];
   calls: WaitingCall[];
@@ -90,25 +92,38 @@ export class PendingReplies {
   }
 
   addProposal(at: LogEntryId, deadline: Millis, writes: readonly WaitingWrite[]): void {
+    const requests = writes.map(({ request }) => request);
+    const calls = writes.map(({ done }, position) => ({ deadline, done, position }));
+    this.#add({ at, leaderTerm: at.term, requests, calls });
+  }
+
+  /** Records an unapplied entry of an earlier term that the leader of `leaderTerm` has in its log. */
+  inherit(at: LogEntryId, leaderTerm: Term, requests: WaitingProposal['requests']): void {
+    const known = this.#proposals.get(at.index);
+    if (known?.at.term === at.term) known.leaderTerm = leaderTerm;
+    else this.#add({ at, leaderTerm, requests, calls: [] });
+  }
+
+  #add(proposal: WaitingProposal): void {
+    const { at, calls, requests } = proposal;
     // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
     // outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
-    const requests = writes.map(({ request }) => request);
-    this.#proposals.set(at.index, { at, requests, calls: writes.map(({ done }, position) => ({ deadline, done, position })) });
+    this.#proposals.set(at.index, proposal);
     for (const request of requests) {
       if (request === null) continue;
       const indexes = this.#indexes.get(request.session) ?? new Map<number, LogIndex>();
       this.#indexes.set(request.session, indexes.set(request.sequence, at.index));
     }
-    this.#writeCount += writes.length;
+    this.#writeCount += calls.length;
   }
 
-  /** Whether this node has appended the write in `term`, and has not applied it yet. */
+  /** Whether this node has appended or inherited the write in `term`, and has not applied it yet. */
   hasAppended(session: number, sequence: number, term: Term): boolean {
     return this.#find(session, sequence, term) !== undefined;
   }
 
-  /** Lets a retry wait for the entry of an earlier attempt. Returns false unless that was appended in `term`. */
+  /** Lets a retry wait for the entry of an earlier attempt. Returns false unless that was appended or inherited in `term`. */
   join({ sequence, session }: SessionRequestId, term: Term, deadline: Millis, done: QueuedProposal['done']): boolean {
     const waiting = this.#find(session, sequence, term);
     if (waiting === undefined) return false;
@@ -212,7 +227,7 @@ export class PendingReplies {
   #find(session: number, sequence: number, term: Term): WaitingProposal | undefined {
     const index = this.#indexes.get(session)?.get(sequence);
     const waiting = index === undefined ? undefined : this.#proposals.get(index);
-    return waiting?.at.term === term ? waiting : undefined;
+    return waiting?.leaderTerm === term ? waiting : undefined;
   }
 
   #dropIndex({ sequence, session }: SessionRequestId, index: LogIndex): void {

@@ -77,6 +77,36 @@ describe('while a large entry crosses a narrow link', () => {
       expect(leaders()).not.toContain(leader.id);
     }));
 
+  it('a leader that steps down takes part in the next election without waiting for it', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, cluster, followers, leader, pause }) => {
+      const { elections, network } = cluster;
+      kv.put('large', valueFor(8_000)).catch(() => {});
+      await pause(100);
+      const [voter = expect.fail(), lost = expect.fail()] = followers;
+      for (const { id } of [leader, voter]) network.sever(lost.id, id);
+      const heal = network.sever(voter.id, leader.id);
+      while (cluster.leader() === leader) await pause(10);
+      heal();
+      await pause(6 * LIMITS.electionMs);
+      expect(cluster.elections).toBeGreaterThan(elections);
+      expect(cluster.leader()).toBe(leader);
+    }));
+
+  it('a retry appends nothing if the next leader has inherited the first attempt', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, cluster, followers, leader, pause }) => {
+      const [heir = expect.fail(), other = expect.fail()] = followers;
+      const index = lastIndexOf(leader) + 1;
+      cluster.network.sever(leader.id, other.id);
+      const error = await kv.put('large', valueFor(240), { deadlineMs: 50 }).catch((thrown) => thrown);
+      while (lastIndexOf(heir) < index) await pause(1);
+      cluster.network.sever(heir.id, leader.id);
+      cluster.network.sever(leader.id, heir.id);
+      while (heir.replica?.coreStatus().role !== 'leader') await pause(1);
+      cluster.network.reset('client', leader.id);
+      expect(await error.retry()).toMatchObject({ revision: 1, index });
+      expect(lastIndexOf(heir), 'only the no-op follows').toBe(index + 1);
+    }));
+
   it.each([
     ['is on its way', 200],
     ['was applied', 2_000],

@@ -97,9 +97,10 @@ export class SimSocket implements FrameSocket {
   }
 
   ping(text = ''): void {
+    const data = text === '' ? EMPTY : Buffer.from(text);
     this.transmit((receiver) => {
-      receiver.transmit((sender) => sender.#emit('pong', EMPTY));
-      receiver.#emit('ping', text === '' ? EMPTY : Buffer.from(text));
+      receiver.transmit((sender) => sender.#emit('pong', data));
+      receiver.#emit('ping', data);
     });
   }
 

@@ -79,6 +79,8 @@ export class PeerLink {
   #announcedUrls: readonly string[] = [];
   #dialledUrl: string | null = null;
   #failures = 0;
+  /** The message for whose sake the last connection was ended. It is sent again if the next attempt succeeds. */
+  #blocked: RaftMessage | null = null;
 
   constructor(options: PeerLinkOptions) {
     this.#options = options;
@@ -167,6 +169,8 @@ export class PeerLink {
   async #dial(): Promise<void> {
     const { host, self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
     const wasHalted = disks?.isHalted === true;
+    const blocked = this.#blocked;
+    this.#blocked = null;
     this.#dialledUrl = this.#nextUrl();
     const headers = {
       [PEER_HANDSHAKE_HEADERS.cluster]: clusterId,
@@ -194,6 +198,9 @@ export class PeerLink {
             log,
             isCut: this.#options.isCut,
             onRoundTrip: this.#options.onRoundTrip,
+            onBlocked: (message) => {
+              this.#blocked = message;
+            },
             onClose: (why) => this.#onLost(why),
           });
         },
@@ -206,6 +213,7 @@ export class PeerLink {
       this.#lastReport = '';
       if (this.#stop.signal.aborted || disks?.isHalted === true) this.#socket?.close();
       else if (this.isOpen) this.#options.onOpen();
+      if (blocked !== null) this.send(blocked);
     } catch (error) {
       this.#isDialling = false;
       this.#failures += 1;

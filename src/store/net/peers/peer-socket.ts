@@ -11,6 +11,7 @@ import { type ConnectionLivenessOptions, LivenessMonitor } from '../rpc/liveness
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { FrameSocket } from '../socket.ts';
 import { type DiskReport, decodeDiskReport } from './disk-messages.ts';
+import { OutdatedBacklog } from './outdated-backlog.ts';
 
 export interface PeerHost extends DialHost {
   readonly onClientWork: typeof onClientWork;
@@ -29,6 +30,8 @@ export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCu
   readonly onReport?: (report: DiskReport) => void;
   /** Called with each frame, part of a frame and ping from the peer. `isReport`: the frame is a report about its disk. */
   readonly onHeard?: (isReport: boolean) => void;
+  /** Called before the connection is ended because this message waits behind the entries of a past term. */
+  readonly onBlocked?: (message: RaftMessage) => void;
   readonly onClose: (why: string) => void;
 }
 
@@ -41,6 +44,7 @@ export class PeerSocket {
   readonly #options: PeerSocketOptions;
   readonly #writer: FrameWriter;
   readonly #liveness: LivenessMonitor;
+  readonly #backlog: OutdatedBacklog;
   /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
@@ -52,6 +56,18 @@ export class PeerSocket {
     this.#options = options;
     // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
     this.#writer = new FrameWriter(socket, host.clock, LIMITS.turnBytes, true);
+    this.#backlog = new OutdatedBacklog({
+      clock: host.clock,
+      ping: (text) => {
+        this.#writer.flush();
+        socket.ping(text);
+      },
+      onBlocked: (message) => {
+        options.onBlocked?.(message);
+        this.#abort('the peer has not received all entries of a past term');
+      },
+    });
+    socket.on('pong', (data) => this.#backlog.onPong(data.toString()));
     socket.on('message', (data, isBinary) => {
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
       else this.#receive(data.toString());
@@ -67,6 +83,7 @@ export class PeerSocket {
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
       this.#liveness.stop();
+      this.#backlog.stop();
       stopPinging();
       options.onClose(this.#whyAborted ?? 'the connection was closed');
     });
@@ -83,7 +100,10 @@ export class PeerSocket {
       onPart: () => this.#notePart(),
       isCut: options.isCut,
       pingText: options.pingText,
-      onRoundTrip: options.onRoundTrip,
+      onRoundTrip: (ms) => {
+        this.#backlog.onRoundTrip(ms);
+        options.onRoundTrip?.(ms);
+      },
     });
     const stopPinging = host.onClientWork(this.#liveness.pingIfLate);
   }
@@ -109,10 +129,13 @@ export class PeerSocket {
   /** Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is full. */
   send(message: RaftMessage): boolean {
     if (!this.isOpen) return false;
-    if (this.#socket.raft !== undefined) {
-      this.#socket.raft.send(message);
-      return true;
-    }
+    this.#socket.raft?.send(message);
+    const isSent = this.#socket.raft !== undefined || this.#write(message);
+    this.#backlog.sent(message);
+    return isSent;
+  }
+
+  #write(message: RaftMessage): boolean {
     const text = encodeRaftFrame(message);
     if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
     const reply = message.type === 'append-reply' ? message : null;
