@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/brand.ts';
+import { type Clock, realClock, sleep } from '../../base/clock.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { sameUrl } from '../../base/same-url.ts';
-import { pause } from '../../base/wait.ts';
 import type { NodeConnection, NodeDialer, NodeDialOptions } from '../../client/connection.ts';
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
@@ -27,6 +27,7 @@ export interface EntryNode extends MemberAddress {
 }
 
 export interface MemberRoutesOptions {
+  readonly clock?: Clock;
   readonly dial: NodeDialer;
   readonly entries: readonly EntryNode[];
   /** The named URLs at which no node has answered, each with the reason. */
@@ -95,7 +96,7 @@ export class MemberRoutes {
   async #dialMember(id: NodeId, relay: EntryNode, request: NodeDialOptions): Promise<NodeConnection> {
     const enter = createRace(request);
     const direct = enter((each) => this.#dialDirectly(each));
-    if (!(await needsRelay(direct))) {
+    if (!(await needsRelay(direct, this.#options.clock ?? realClock))) {
       this.#setRoute(id, undefined);
       return direct;
     }
@@ -178,10 +179,10 @@ function createRace(request: NodeDialOptions): Attempt {
   };
 }
 
-async function needsRelay(direct: Promise<NodeConnection>): Promise<boolean> {
+async function needsRelay(direct: Promise<NodeConnection>, clock: Clock): Promise<boolean> {
   const settled = new AbortController();
   const hasFailed = direct.then(() => false, isPathFailure);
-  return Promise.race([hasFailed, pause(HEAD_START_MS, settled.signal).then(() => true)]).finally(() => settled.abort());
+  return Promise.race([hasFailed, sleep(clock, HEAD_START_MS, settled.signal).then(() => true)]).finally(() => settled.abort());
 }
 
 function routeAfter(relayError: unknown, via: NodeId): NodeRoute | undefined {

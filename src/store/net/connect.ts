@@ -138,7 +138,10 @@ export function unreachableNode(url: string, problem: string): RpcError {
 }
 
 /** The error for a handshake that a node was asked to relay, and could not; null for any other refusal. */
-function relayError(url: string, { headers, statusCode }: IncomingMessage): RpcError | null {
+export function relayError(
+  url: string,
+  { headers, statusCode }: Pick<IncomingMessage, 'headers' | 'statusCode'>,
+): RpcError | null {
   if (parseRelayPath(/\/members\/[^/]*$/.exec(url)?.[0]) === null) return null;
   const failure = headers[RELAY_FAILURE_HEADER]?.toString().slice(0, MAX_REASON_LENGTH);
   if (failure !== undefined)

@@ -5,11 +5,14 @@ import { type ClientOptions, ClusterClient } from '../../../client/cluster-clien
 import type { NodeConnection, NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
 import type { Runtime } from '../../../client/runtime.ts';
+import { MemberRoutes } from '../../../ops/cluster/member-routes.ts';
 import { unreachableNode } from '../../../store/net/connect.ts';
+import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { SimClock } from '../machine/clock.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../machine/host.ts';
 import { simUrlOf } from '../machine/node-settings.ts';
+import { NOTHING_LISTENS } from '../machine/sim-ports.ts';
 import { SimProcess } from '../machine/sim-process.ts';
 
 /** A call may end this long after its deadline, since timers have whole milliseconds. */
@@ -27,6 +30,8 @@ export class ClientMachine {
   /** A node to which a firewall rejects this machine's connections. */
   blockedNode: string | null = null;
   readonly #cluster: SimCluster;
+  readonly #dialDirectly: NodeDialer;
+  #routes: MemberRoutes | null = null;
 
   constructor(cluster: SimCluster, name: string, random: RandomSource) {
     this.name = name;
@@ -34,10 +39,13 @@ export class ClientMachine {
     this.simProcess = new SimProcess(name, new SimClock(cluster.queue, 0), cluster.queue);
     this.runtime = { clock: this.simProcess.clock, random: () => random.next(), warn: () => {} };
     const dial = createNodeDialer(cluster.network.ports.dialHostOf(this.simProcess));
-    this.dial = async (options) => {
+    this.#dialDirectly = async (options) => {
       if (this.blockedNode !== null && options.url === simUrlOf(this.blockedNode))
-        throw unreachableNode(options.url, 'a firewall rejects it');
-      const connection = await dial(options);
+        throw unreachableNode(options.url, describeConnectError(options.url, NOTHING_LISTENS));
+      return dial(options);
+    };
+    this.dial = async (options) => {
+      const connection = await (this.#routes?.dial ?? this.#dialDirectly)(options);
       if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true) return connection;
       // The reference model knows only one history, so it could not judge the answers of this node.
       connection.close();
@@ -48,6 +56,14 @@ export class ClientMachine {
   /** The address of every machine that is a member, or may become one. */
   get endpoints(): readonly { readonly id: string; readonly url: string }[] {
     return [...this.#cluster.nodes.keys()].map((id) => ({ id, url: simUrlOf(id) }));
+  }
+
+  /** Lets `node` relay the connections that fail directly, as it does for a command that was given only its URL. Null ends that. */
+  relayThrough(node: string | null): void {
+    const members = this.endpoints.map(({ id, url }) => ({ id: asNodeId(id), url }));
+    const entries = members.filter(({ id }) => id === node).map((member) => ({ ...member, isAlias: false }));
+    const { clock } = this.simProcess;
+    this.#routes = new MemberRoutes({ clock, dial: this.#dialDirectly, entries, failures: new Map(), members: () => members });
   }
 
   connect(tap?: RequestTap, options: Partial<ClientOptions> = {}): ClusterClient {

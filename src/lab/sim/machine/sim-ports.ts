@@ -1,14 +1,17 @@
+import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import {
   type DialHost,
   handshakeHeadersOf,
   refusalError,
+  relayError,
   unreachableNode,
   type WebSocketDialOptions,
 } from '../../../store/net/connect.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
 import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
+import { parseRelayPath, RELAY_FAILURE_HEADER, RELAY_HEADER } from '../../../store/net/relay-protocol.ts';
 import { rememberConnectionFeatures } from '../../../store/net/rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from '../../../store/net/rpc/frame-writer.ts';
 import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';
@@ -17,6 +20,7 @@ import { type SimCarrier, SimSocket } from './sim-socket.ts';
 
 const GOING_AWAY = 1001;
 const FORBIDDEN = 403;
+const BAD_GATEWAY = 502;
 
 interface Port {
   readonly owner: SimProcess;
@@ -157,8 +161,11 @@ export class SimPorts {
     this.#attach(socket, owner);
     owner.enter(() => {
       options.onAccept?.();
-      const verdict = gate.judge(request, { isClosing: this.#ports.get(owner.machine) !== port, takePlace: () => null });
+      const member = parseRelayPath(request.url);
+      const direct = member === null ? request : { ...request, url: '/' };
+      const verdict = gate.judge(direct, { isClosing: this.#ports.get(owner.machine) !== port, takePlace: () => null });
       if (!verdict.ok) return answer(verdict);
+      if (member !== null && member !== options.self) return this.#relay(port, member, socket, direct, answer);
       answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
       socket.readyState = socket.OPEN;
       accepted.add(socket);
@@ -166,6 +173,34 @@ export class SimPorts {
       rememberConnectionFeatures(socket, null, request.headers);
       options.onConnection(socket, verdict.identity, verdict.isInternal);
     });
+  }
+
+  /** Repeats a handshake at another member, and joins the two connections. */
+  #relay(
+    { options, owner }: Port,
+    member: string,
+    socket: SimSocket,
+    request: HandshakeRequest,
+    answer: (sent: Answer) => void,
+  ): void {
+    const own = { [RELAY_HEADER]: options.self };
+    const fail = (hint: string): void =>
+      answer({ ok: false, status: BAD_GATEWAY, hint, headers: { ...own, [RELAY_FAILURE_HEADER]: hint } });
+    const url = options.memberUrl?.(asNodeId(member)) ?? null;
+    if (url === null) {
+      fail(`${member} is not a member`);
+      return;
+    }
+    const { host, hostname } = new URL(url);
+    const upstream = this.#createConnection(owner, hostname);
+    const onAnswer = (answered: Answer): void => {
+      if (answered === null) fail(describeConnectError(url, NOTHING_LISTENS));
+      else answer({ ...answered, headers: { ...answered.headers, ...own } });
+      upstream.pipe(socket);
+    };
+    socket.pipe(upstream);
+    const repeated = { ...request, headers: { ...request.headers, host }, socket: { remoteAddress: owner.machine } };
+    this.#network.transmit(upstream.link, () => this.#accept(upstream.other, repeated, onAnswer));
   }
 }
 
@@ -182,7 +217,7 @@ function requestOf(machine: string, { host, pathname }: URL, options: WebSocketD
 function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict & { readonly ok: false }) | null): Error {
   if (refusal === null) return unreachableNode(url, describeConnectError(url, NOTHING_LISTENS));
   if (refusal.status === FORBIDDEN) onRefused?.(refusal.hint, refusal.headers);
-  return refusalError(url, refusal.status);
+  return relayError(url, { headers: refusal.headers, statusCode: refusal.status }) ?? refusalError(url, refusal.status);
 }
 
-const NOTHING_LISTENS = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });
+export const NOTHING_LISTENS = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });

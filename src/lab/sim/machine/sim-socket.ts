@@ -61,6 +61,8 @@ export class SimSocket implements FrameSocket {
   #receiveMessage: ((message: RaftMessage) => void) | null = null;
   /** Frames that have arrived while reading is paused; null if it is not. */
   #unread: Frame[] | null = null;
+  /** The connection on which a relaying node passes on every frame that arrives here. */
+  #onward: SimSocket | null = null;
   #closedBy: 'self' | 'other' | 'power-loss' | null = null;
 
   readonly raft: RaftMessagePort = {
@@ -166,6 +168,13 @@ export class SimSocket implements FrameSocket {
     this.#hangUp();
   }
 
+  /** From now on, frames are not read here but sent on `onward`, as a relaying node copies bytes. */
+  pipe(onward: SimSocket): void {
+    this.#onward = onward;
+    if (this.readyState === STATE.closed) onward.terminate();
+    else this.on('close', () => onward.terminate());
+  }
+
   receiveMessage(message: RaftMessage): void {
     this.#receiveMessage?.(message);
   }
@@ -177,7 +186,8 @@ export class SimSocket implements FrameSocket {
 
   #read(frame: Frame): void {
     if (this.readyState === STATE.closed) return;
-    if (this.#unread === null) frame(this);
+    if (this.#onward !== null) this.#onward.transmit(frame);
+    else if (this.#unread === null) frame(this);
     else this.#unread.push(frame);
   }
 

@@ -28,7 +28,8 @@ const BURST_KEYS_QUERY = { ...SIM_ALL_KEYS_QUERY, start: '', prefix: BURST_PREFI
 
 /**
  * A client that starts several writes to overlapping keys at once, without awaiting them. It also makes stale reads and backups,
- * and sometimes reaches the leader only through a follower. The run calls `afterTurn` after each turn of a node, `calm` when it
+ * and sometimes reaches the leader only through a follower, which forwards its calls or relays its connection.
+ * The run calls `afterTurn` after each turn of a node, `calm` when it
  * heals the faults, `close` when the load is over, and `checkEnd` at last.
  */
 export class BurstLoad {
@@ -156,11 +157,14 @@ export class BurstLoad {
     const { machine } = this.#client;
     const leader = this.#cluster.leader()?.id;
     if (leader === undefined) return;
-    this.#note(`cannot connect to ${leader}`);
+    const relay = this.#random.next() < 0.5 ? this.#pickNode() : null;
+    this.#note(`cannot connect to ${leader}${relay === null ? '' : `, and asks ${relay} to relay`}`);
+    machine.relayThrough(relay);
     machine.blockedNode = leader;
     this.#cluster.network.reset(machine.name, leader);
     await this.#pause(RELAY_MS);
     machine.blockedNode = null;
+    machine.relayThrough(null);
   }
 }
 
