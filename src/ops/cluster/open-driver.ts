@@ -17,6 +17,7 @@ import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import { recognizePods } from './deployment/pod-names.ts';
 import {
   type ClusterCleanupGuard,
   createConsoleOwnerId,
@@ -133,7 +134,7 @@ async function findDeployment(operatorDir: string): Promise<ClusterAccess['deplo
 }
 
 async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Promise<NativeDriver> {
-  const { adminToken, ca, deployment, ownNode, token, urls } = access;
+  const { adminToken, ca, ownNode, token, urls } = access;
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const direct = withAdminFallback(asOperator(access.dial, adminToken), adminToken);
@@ -146,6 +147,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const clusterId = agreedCluster(found, options.operatorDir);
   const { nodes } = start;
   const { operatorDir } = options;
+  const deployment = access.deployment ?? recognizePods(first?.members ?? nodes);
   const lives = found.map(({ life }) => life);
   const expectedLife =
     operatorDir === undefined || clusterId === undefined

@@ -3,6 +3,7 @@
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { isVerdict } from '../../../store/replica/halt.ts';
+import { platformCommands } from '../../cluster/deployment/platform-commands.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -36,10 +37,7 @@ export function onPlatform(cluster: ClusterStatus, ids: readonly string[], text:
 
 /** The commands that show the logs of nodes, in brackets after a space; empty if the platform is unknown. */
 export function formatLogCommands({ deployment }: ClusterStatus, ids: readonly string[]): string {
-  if (deployment === undefined) return '';
-  if (deployment.platform === 'systemd') return ' (sudo journalctl -u raftkv -n 50)';
-  if (deployment.platform === 'compose') return ` (docker compose logs --tail 50 ${ids.join(' ')})`;
-  return ` (${ids.map((id) => `kubectl -n ${deployment.namespace} logs --tail 50 ${id}`).join('; ')})`;
+  return deployment === undefined ? '' : ` (${platformCommands(deployment).logs(ids)})`;
 }
 
 /** A supervisor may already be starting the node again and again, so the log comes first. */
@@ -50,18 +48,22 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   if (foreignEngineOf(cluster) !== null) return onMachines(cluster, ids, `start ${names}`);
   if (deployment === undefined) return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
   const repair = `read the log of ${names}${formatLogCommands(cluster, ids)} and fix any error there`;
-  if (deployment.platform === 'kubernetes') {
-    const describe = `kubectl -n ${deployment.namespace} describe pod ${ids.join(' ')}`;
-    return byHand(`${repair}; Kubernetes restarts pods by itself, and says why one does not start (${describe})`);
-  }
-  const start = deployment.platform === 'systemd' ? 'sudo systemctl start raftkv' : `docker compose up --detach ${ids.join(' ')}`;
+  const start = platformCommands(deployment).start(ids);
+  if (deployment.platform === 'kubernetes')
+    return byHand(`${repair}; Kubernetes restarts pods by itself, and says why one does not start (${start})`);
   return onPlatform(cluster, ids, `${repair}, then start ${names} (${start})`);
 }
 
 /** Gives nodes an empty data folder, which the leader fills. */
 export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
-  const byHandFor = (id: string): RemedyStep =>
-    onMachines(cluster, [id], `stop ${id}, move its data folder aside, and start it again`);
+  const { deployment } = cluster;
+  const byHandFor = (id: string): RemedyStep => {
+    const text =
+      deployment?.platform === 'kubernetes'
+        ? `delete the volume of ${id} with its pod`
+        : `stop ${id}, move its data folder aside, and start it again`;
+    return onPlatform(cluster, [id], deployment === undefined ? text : `${text} (${platformCommands(deployment).refill(id)})`);
+  };
   return ids.map((id) => (isLocal(cluster) ? runCommand('refill', id, '--yes') : byHandFor(id)));
 }
 
@@ -98,10 +100,7 @@ function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: reado
 
 function formatRestartCommand({ deployment }: ClusterStatus, ids: readonly string[]): string {
   if (deployment === undefined) return '';
-  if (deployment.platform === 'systemd') return ' (sudo systemctl restart raftkv)';
-  const node = ids.length === 1 ? ids[0] : 'NODE';
-  if (deployment.platform === 'compose') return ` (docker compose restart ${node})`;
-  return ` (kubectl -n ${deployment.namespace} delete pod ${node})`;
+  return ` (${platformCommands(deployment).restart(ids.length === 1 ? ids.join() : 'NODE')})`;
 }
 
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { refillNodes } from '../../../../src/ops/explain/diagnosis/remedies.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
@@ -73,4 +74,12 @@ it('finds nodes that have not taken over their host names', () => {
   expect(examine(three, [], { ...NOTHING, hostNames, folder })).toMatchObject([
     { kind: 'settings', nodes: ['n3'], text: expect.stringContaining('kv.example.org'), fix: expect.stringContaining('restart') },
   ]);
+});
+
+it.each<readonly [ClusterStatus['deployment'], string, string]>([
+  [{ platform: 'systemd' }, 'n3', 'sudo systemctl stop raftkv && sudo mv'],
+  [{ platform: 'compose' }, 'n3', 'docker compose run --rm --entrypoint mv n3'],
+  [KUBERNETES, 'kv-3b', 'kubectl -n shop delete pvc data-kv-3 --wait=false && kubectl -n shop delete pod kv-3)'],
+])('refills a node with the commands of %j', (deployment, id, command) => {
+  expect(refillNodes({ ...three, deployment }, [id])).toMatchObject([{ text: expect.stringContaining(command) }]);
 });

@@ -1,0 +1,48 @@
+/** The shell lines that advice names. Those of systemd run on the node's machine, and those of Compose beside compose.yaml. */
+import { CONFIG_DIR, DATA_DIR } from './layout.ts';
+import type { Deployment } from './platform.ts';
+import { podOf } from './pod-names.ts';
+
+export interface PlatformCommands {
+  logs(ids: readonly string[]): string;
+  /** Kubernetes starts pods by itself, so its command shows why they do not start. */
+  start(ids: readonly string[]): string;
+  restart(id: string): string;
+  /** Restarts a node without its data. Kubernetes deletes the volume; the others keep the old folder. */
+  refill(id: string): string;
+  /** Checks everything that the node's next start needs. */
+  check(id: string): string;
+}
+
+const MOVE_ASIDE = `-T --backup=numbered ${DATA_DIR} ${DATA_DIR}.old`;
+const checkIn = (folder: string): string => `node --config ${folder}/node.json --check`;
+
+const SYSTEMD: PlatformCommands = {
+  logs: () => 'sudo journalctl -u raftkv -n 50',
+  start: () => 'sudo systemctl start raftkv',
+  restart: () => 'sudo systemctl restart raftkv',
+  refill: () => `sudo systemctl stop raftkv && sudo mv ${MOVE_ASIDE} && sudo systemctl start raftkv`,
+  check: () => `sudo -u raftkv raftkv-tui ${checkIn(CONFIG_DIR)}`,
+};
+
+const COMPOSE: PlatformCommands = {
+  logs: (ids) => `docker compose logs --tail 50 ${ids.join(' ')}`,
+  start: (ids) => `docker compose up --detach ${ids.join(' ')}`,
+  restart: (id) => `docker compose restart ${id}`,
+  refill: (id) =>
+    `docker compose stop ${id} && docker compose run --rm --entrypoint mv ${id} ${MOVE_ASIDE} && ${COMPOSE.start([id])}`,
+  check: (id) => `docker compose run --rm ${id} ${checkIn(CONFIG_DIR)}`,
+};
+
+export function platformCommands(deployment: Deployment): PlatformCommands {
+  if (deployment.platform !== 'kubernetes') return deployment.platform === 'systemd' ? SYSTEMD : COMPOSE;
+  const kubectl = `kubectl -n ${deployment.namespace}`;
+  const restart = (id: string): string => `${kubectl} delete pod ${podOf(id)}`;
+  return {
+    logs: (ids) => ids.map((id) => `${kubectl} logs --tail 50 ${podOf(id)}`).join('; '),
+    start: (ids) => `${kubectl} describe pod ${ids.map(podOf).join(' ')}`,
+    restart,
+    refill: (id) => `${kubectl} delete pvc data-${podOf(id)} --wait=false && ${restart(id)}`,
+    check: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${checkIn(`${CONFIG_DIR}/${podOf(id)}`)}`,
+  };
+}
