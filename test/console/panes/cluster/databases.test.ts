@@ -23,11 +23,12 @@ describe.each([
   it('shows leader, lag, full database and what to do, and replication in place of the log', async () => {
     const driver = new FakeDriver(statusOfFullDatabase());
     driver.isOwner = false;
+    for (let job = 1; job <= 2_001; job++) driver.kv.set(`jobs/${job}`, 'done');
     driver.setCapabilities(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
     driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
     const overview = await bench.output.until(
-      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'n2 alarm NOSPACE'),
+      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'n2 alarm NOSPACE', 'jobs/'),
     );
     expectScreen(overview, `databases-${columns}x${rows}`);
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
