@@ -278,3 +278,9 @@ export const LIMITS = {
   segmentBytes: 16 * 1_024 * 1_024,
   recordBytes: RECORD_BYTES,
 } as const;
+
+/** The size limit of a history grows in proportion to `changes`, and is never below the default. */
+export function historyUnitsFor(changes: number): number {
+  const { historyChanges, historyUnits } = LIMITS;
+  return Math.round((Math.max(changes, historyChanges) / historyChanges) * historyUnits);
+}

@@ -16,7 +16,7 @@ import type {
 /** In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character escape. */
 export const MAX_LINE_LENGTH = 16_777_216;
 /** The search needs some hundred bytes of memory for each operation. */
-const MAX_OPERATIONS = 2_000_000;
+export const MAX_OPERATIONS = 2_000_000;
 
 /** The error for an invalid history file. `line` is the number of the invalid line, from 1. */
 export class HistoryParseError extends Error {

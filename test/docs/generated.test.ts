@@ -10,6 +10,7 @@ import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
 import { commandSections, globalFlagList } from './command-reference.ts';
 import { headlineTable } from './headlines.ts';
+import { limitSections } from './limits-reference.ts';
 import { code, table } from './markdown.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
@@ -84,6 +85,7 @@ const PARTS: readonly Part[] = [
   ['reference/commands.md', 'commands', commandSections],
   ['reference/keyboard.md', 'keys', keyTables],
   ['guides/lessons.md', 'lessons', lessonTable],
+  ['reference/limits.md', 'limits', limitSections],
   ['reference/node-json.md', 'settings', settingsTable],
   ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
   ['reference/scenarios.md', 'verbs', verbTable],

@@ -43,7 +43,7 @@ export function splitCommandLine(line: string): readonly CommandLineWord[] {
   }
 }
 
-const MAX_WORDS = 100_000;
+export const MAX_WORDS = 100_000;
 
 /** With `escapesBeforeSpace`, a single quote between a backslash and a space does not end the quoted word. */
 function readWords(line: string, escapesBeforeSpace: boolean): readonly CommandLineWord[] {

@@ -1,7 +1,7 @@
 import { UsageError } from '../usage-error.ts';
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const LONGEST_MS = 24 * 3_600_000;
+export const LONGEST_MS = 24 * 3_600_000;
 
 /** Parses `500ms`, `10s`, `1.5m` or `2h` into milliseconds. A bare number is in milliseconds. Throws UsageError. */
 export function parseDuration(text: string, longestMs: number = LONGEST_MS): number {

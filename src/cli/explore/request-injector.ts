@@ -28,7 +28,7 @@ const UNTIL_HEALED_MS = 60_000;
 /** A request that fails has no reply to wait for. */
 const EXECUTION_MS = 500;
 /** Further repetitions at a place pass unrecorded, so that a busy loop cannot fill the memory. */
-const MAX_REPETITIONS = 1_000;
+export const MAX_REPETITIONS = 1_000;
 const WATCH_METHODS = ['watch', 'watch-event', 'observe'];
 
 export interface RecordedRequest {

@@ -13,9 +13,9 @@ import type { SessionRequestId } from '../../store/kv/commands.ts';
 import { conflicts, contains, covers, type Footprint, type Point, type Span } from './footprint.ts';
 
 /** Limits the writes behind earlier writes to the same keys. It equals the client's limit for unrelated writes. */
-const MAX_BLOCKED = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
+export const MAX_BLOCKED = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
 /** Beyond this many, the oldest cancelled write counts as superseded, since its keys are not tracked any longer. */
-const MAX_CANCELLED = LIMITS.proposalQueue;
+export const MAX_CANCELLED = LIMITS.proposalQueue;
 const NONE: readonly number[] = [];
 
 /** A write's place in the order. */

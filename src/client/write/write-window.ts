@@ -1,7 +1,7 @@
 import { LIMITS } from '../../base/limits.ts';
 
 /** Half of what a node reads from one connection, so that reads and keep-alives still pass. */
-const MAX_UNITS = LIMITS.inflightPerConnectionBytes / 2;
+export const MAX_UNITS = LIMITS.inflightPerConnectionBytes / 2;
 
 interface Place {
   /** Null if the write may be sent immediately. */

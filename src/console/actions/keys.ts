@@ -48,7 +48,7 @@ const NO_NODE = 'No node is known yet.';
 export const NO_FAULT = 'No active faults.';
 
 /** Maximum size of copied text in bytes, before base64 encoding: terminals ignore longer clipboard sequences. */
-const MAX_CLIPBOARD_BYTES = 56_000;
+export const MAX_CLIPBOARD_BYTES = 56_000;
 
 export function copy(state: State, copied: Copied | undefined): State {
   if (copied?.text === undefined) return notify(state, 'Nothing to copy here.');

@@ -70,7 +70,7 @@ export interface QueriedNode {
 
 export const REPLICA_DEADLINE_MS = 800;
 /** Maximum number of versions of a key that the console loads; the command `history KEY` lists all. */
-const MAX_VERSIONS = 200;
+export const MAX_VERSIONS = 200;
 
 export async function readDetail(driver: ClusterDriver, key: string, at: Revisions | null): Promise<LoadedKeyDetail> {
   const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));

@@ -33,10 +33,10 @@ export function loadLeases(state: State, isDetailed: boolean): State {
   });
 }
 
-const MOST_LEASES = 1_000;
+export const MOST_LEASES = 1_000;
 
 /** An engine may need a request for each lease. */
-const MOST_POLLED_LEASES = 50;
+export const MOST_POLLED_LEASES = 50;
 
 /** Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and elections that they hold. */
 async function readLeases(

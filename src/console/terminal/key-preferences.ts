@@ -46,7 +46,7 @@ const RESERVED: Readonly<Record<string, string>> = {
   'ctrl-c': 'it interrupts',
   'ctrl-z': 'it puts the console into the background',
 };
-const MAX_KEYS = 6;
+export const MAX_KEYS = 6;
 
 export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(({ action }) => action).filter(
   (action) => !FIXED_ACTIONS.includes(action),

@@ -14,7 +14,7 @@ import { parseScenarioScript, type ScenarioScript } from '../scenario/script.ts'
 import { ScenarioScriptError } from '../scenario/script-error.ts';
 
 const SHIPPED = fileURLToPath(packageFileUrl('scenarios/'));
-const MAX_BYTES = 1_048_576;
+export const MAX_BYTES = 1_048_576;
 
 export interface LoadedScenarioScript {
   readonly script: ScenarioScript;

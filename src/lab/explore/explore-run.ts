@@ -30,10 +30,10 @@ const EPOCH_MS = Date.UTC(2030, 0, 1);
 const RECONNECT_MS = 3_000;
 const SETTLE_MS = 100;
 /** Ends a loop of calls that fail at once, in which no virtual time would pass. */
-const MAX_CALLS = 20_000;
+export const MAX_CALLS = 20_000;
 /** A program that still runs this long after the test, or after this many further calls, is taken to run forever. */
 const FOREVER = { ms: 30_000, calls: 200 };
-const MAX_SAVED_VALUE_LENGTH = 200;
+export const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
 const STORE = 'store';
 

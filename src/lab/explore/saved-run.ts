@@ -13,7 +13,7 @@ import { describeRow, selectRows } from './report.ts';
 import { sourceLineOf } from './source-line.ts';
 
 /** The debugger plays a whole file before it opens. */
-const MAX_COMMANDS = 300;
+export const MAX_COMMANDS = 300;
 
 export function formatSavedRun({ commands, rows }: Journal, verdict: string): string {
   const say = (text: string): string => `say ${escapeForTerminal(text.replace(/\s+/g, ' ').trim())}`;

@@ -51,7 +51,7 @@ interface Verb {
 }
 
 const NAME = /^[a-z][a-z0-9-]*$/;
-const MAX_REPEATS = 1_000;
+export const MAX_REPEATS = 1_000;
 const MAX_ENTRIES = 100_000;
 /** Names that a scenario cannot give to nodes: keywords that select nodes, and names that look like node ids. */
 const TAKEN = /^(?:n\d+|all|leader|followers|random|minority|majority|marked)$/;

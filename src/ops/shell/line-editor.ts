@@ -42,7 +42,7 @@ export interface LineEditorResult {
 }
 
 /** Enough for one value of the largest size. Longer input is refused. */
-const MAX_UNITS = 2_200_000;
+export const MAX_UNITS = 2_200_000;
 
 export const EMPTY_LINE_EDITOR_STATE: LineEditorState = {
   text: '',

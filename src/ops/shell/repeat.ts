@@ -8,7 +8,7 @@ import { isFailedCommandResult } from '../commands/failure.ts';
 import { formatForPipe } from '../commands/render-result.ts';
 
 /** A higher count is an error. `bench` generates and measures larger loads. */
-const MAX_COMMAND_REPEATS = 10_000;
+export const MAX_COMMAND_REPEATS = 10_000;
 
 /** Parses the count of `5 put k v`, and returns the remaining words too. Null without a count. Throws UsageError. */
 export function parseRepeatCount(

@@ -20,7 +20,7 @@ export async function readStdinValue(input: AsyncIterable<unknown>): Promise<str
 }
 
 /** The largest command, with each byte written as an escape of four characters. */
-const MAX_COMMAND_BYTES = 4 * LIMITS.recordBytes;
+export const MAX_COMMAND_BYTES = 4 * LIMITS.recordBytes;
 const MAX_STATEMENTS = LIMITS.transactionComparisons + 2 * LIMITS.transactionOperations;
 
 /** The lines of a script, without a byte-order mark. Throws a UsageError at a line that is endless or not UTF-8. */

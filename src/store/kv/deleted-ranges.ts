@@ -15,7 +15,7 @@ export interface DeletedRange extends KeyRangeBounds {
   readonly revision: number;
 }
 
-const MAX_RANGES = 2_048;
+export const MAX_RANGES = 2_048;
 /** Longer bounds are cut, so the ranges take about 1 MiB at most. */
 const MAX_BOUND_BYTES = 256;
 

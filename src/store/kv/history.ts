@@ -8,7 +8,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
-import { LIMITS } from '../../base/limits.ts';
+import { historyUnitsFor, LIMITS } from '../../base/limits.ts';
 import { countKeyChangeUtf16Units, getChangedKey, type KeyChange, type KeyChangeOrigin } from './change.ts';
 import type { KeyValue, StoredKeyValue } from './commands.ts';
 import { MultiChangeRevisions } from './memory/multi-change-revisions.ts';
@@ -35,10 +35,9 @@ export interface RevisionHistoryLimits {
   /** The newest changes stay objects. At twice this number, the older ones are packed. Default: LIMITS.looseChanges. */
   readonly loose?: number;
 }
-/** The size limit grows in proportion to `changes`, and is never below the default. */
+
 export function historyLimitsFor(changes: number): RevisionHistoryLimits {
-  const { historyChanges, historyUnits } = LIMITS;
-  return { changes, units: Math.round((Math.max(changes, historyChanges) / historyChanges) * historyUnits) };
+  return { changes, units: historyUnitsFor(changes) };
 }
 
 const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, units: LIMITS.historyUnits };
@@ -57,7 +56,7 @@ const PACKED_PER_LOOSE = 8;
 const SCANNED_PER_STEP = 16;
 
 /** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
-const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
+export const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
 /** A revision with more changes keeps the index of its keys once it was needed. */
 const MAX_UNINDEXED = 8;

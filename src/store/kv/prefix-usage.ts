@@ -37,7 +37,7 @@ export interface PrefixUsageReport {
 }
 
 /** Maximum number of prefixes in a usage report. All further keys form a last row with the report's own prefix. */
-const MAX_PREFIXES = 256;
+export const MAX_PREFIXES = 256;
 /** Maximum number of keys measured for each prefix of a usage report. The size of the others is estimated from them. */
 const SAMPLED_KEYS = 32;
 const RECENT_WRITES = 1_000;

@@ -8,7 +8,7 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
-const REFUSE_RATIO = 0.85;
+export const REFUSE_RATIO = 0.85;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
 const WARN_RATIO = 0.8;
 export const MEMORY_WARNING_SHARE = WARN_RATIO * REFUSE_RATIO;

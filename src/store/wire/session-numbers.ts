@@ -6,7 +6,7 @@ import type { SessionRequestId } from '../kv/commands.ts';
  * Maximum span of the sequence numbers of a client's unfinished writes. It is half of the responses that the store keeps per
  * session, so a late duplicate of any unfinished write still finds its response.
  */
-const WINDOW = LIMITS.sessionReplies / 2;
+export const WINDOW = LIMITS.sessionReplies / 2;
 
 /** Session and sequence number of a write, constant over all retries, by which the store applies it at most once. */
 export interface WriteTicket {

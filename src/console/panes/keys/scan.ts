@@ -33,8 +33,8 @@ export interface Scan {
 
 export const NEW_SCAN: Scan = { next: '', revision: null, total: 0, scanned: 0, matched: 0, found: [] };
 
-const MAX_FOUND = 1_000;
-const MAX_FOUND_UNITS = 32 * 1_024 * 1_024;
+export const MAX_FOUND = 1_000;
+export const MAX_FOUND_UNITS = 32 * 1_024 * 1_024;
 const PAGE_KEYS = 1_000;
 const PAGES_PER_STEP = 8;
 

@@ -46,7 +46,7 @@ export interface MessageTrace {
 export const EMPTY_MESSAGE_TRACE: MessageTrace = { rows: [], omitted: 0, problems: new Map() };
 
 /** Each class has its own bound, so that heartbeats do not evict appends, nor appends or pre-votes an election. */
-const MAX_ROWS = { routine: 1_000, other: 3_000, preVote: 1_000, election: 2_000 } as const;
+export const MAX_ROWS = { routine: 1_000, other: 3_000, preVote: 1_000, election: 2_000 } as const;
 const EVICT_EVERY = 500;
 /** Equal records further apart than this are different messages. */
 const PAIR_MS = 10_000;

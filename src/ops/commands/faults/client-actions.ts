@@ -17,7 +17,7 @@ import { nodeScope } from '../common-args.ts';
 import { parseNodeSet } from '../node-set.ts';
 
 /** The longest delay that a node accepts in a rule. */
-const MAX_DELAY_MS = 60_000;
+export const MAX_DELAY_MS = 60_000;
 
 export const CLIENT_WORDS: ReadonlyMap<string, string> = new Map([
   ['clients', 'all applications'],

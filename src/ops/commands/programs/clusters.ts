@@ -1,9 +1,14 @@
 /** Commands that create, open, stop and delete clusters. */
 
-import { LIMITS } from '../../../base/limits.ts';
+import { historyUnitsFor, LIMITS } from '../../../base/limits.ts';
+import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { formatWithCommas } from '../../../base/text/wording.ts';
 import { flag } from '../flag.ts';
 import { HOST_NAME_FLAG, NODE_FLAGS } from '../node-flags.ts';
 import { CONSOLE_FLAGS, param, program, SCREEN_FLAGS } from './define.ts';
+
+const describeHistory = (changes: number): string =>
+  `${formatWithCommas(changes)}, up to ${formatByteSize(historyUnitsFor(changes))}`;
 
 export const CLUSTER_PROGRAMS = [
   program('start', {
@@ -19,7 +24,7 @@ export const CLUSTER_PROGRAMS = [
       ...NODE_FLAGS,
       snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
       history: flag.integer(
-        'old revisions that the nodes of a new cluster keep (default 50,000; with --etcd-api 400,000)',
+        `changes that a new cluster keeps for old revisions (default ${describeHistory(LIMITS.historyChanges)}; with --etcd-api ${describeHistory(LIMITS.etcdHistoryChanges)}); a larger number raises the size in proportion`,
         0,
         LIMITS.maxHistoryChanges,
       ),

@@ -18,7 +18,7 @@ const HEADER_WORDS = 2;
 const LINK_WORDS = 3;
 const FIRST_WORDS = 1_024;
 const MAX_BYTES = 2 ** 31;
-const MAX_SLOTS = 2 ** 26;
+export const MAX_SLOTS = 2 ** 26;
 
 export class SkipListRecords {
   #words: Int32Array = new Int32Array(FIRST_WORDS);

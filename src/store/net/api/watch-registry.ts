@@ -62,7 +62,7 @@ const PROGRESS_CONNECTIONS = { usual: 32, urgent: 512 };
 /** A watch without events is sent the current revision this often, so that its client can resume from there. */
 const PROGRESS_MS = 1_000;
 /** A watch ends when it has needed compacted revisions for this long. */
-const MAX_HOLD_MS = 10_000;
+export const MAX_HOLD_MS = 10_000;
 /** Applying a larger revision uses up a turn of the event loop, so its events are sent from the next turn on. */
 const MAX_CHANGES_FED_AT_ONCE = 1_024;
 

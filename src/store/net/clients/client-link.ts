@@ -18,7 +18,11 @@ import type { HeldCalls, Holder } from './held-calls.ts';
 /** A client notices a loss after this time at the latest, as it would through keep-alive probes. */
 export const SILENCE_MS = 2 * LIMITS.pingMs;
 /** A connection that would hold more, by itself or with all others of the node, is closed. */
-const MAX_HELD = { messages: LIMITS.heldMessages, bytes: 2 * LIMITS.sendBufferBytes, nodeBytes: 16 * LIMITS.sendBufferBytes };
+export const MAX_HELD = {
+  messages: LIMITS.heldMessages,
+  bytes: 2 * LIMITS.sendBufferBytes,
+  nodeBytes: 16 * LIMITS.sendBufferBytes,
+};
 /** Counted for each message, so that many small ones are bounded too. */
 const OVERHEAD_BYTES = 512;
 /** Replies are released first, or the answer to a released request could overtake them. */

@@ -21,7 +21,7 @@ import { BUDGET_BYTES, type RequestBudget, type Reservation } from './request-bu
  * Calls that a connection may have open beside its long-lived ones. The client queues further ones. Node also counts a cancelled
  * call until the next turn, and after a stall it reads several rounds of timeouts at once, so this is far above what clients use.
  */
-const OPEN_CALLS = 16_384;
+export const OPEN_CALLS = 16_384;
 /** The client is allowed more streams each time that it has opened this many long-lived ones. */
 const STREAMS_STEP = 256;
 /** Calls that are read up to their size and have no reservation yet. Node buffers up to 64 KiB for each, beyond its window. */

@@ -39,7 +39,7 @@ export interface EtcdPortOptions extends EtcdApiOptions {
 }
 
 /** Time for a connection to log in. Clients log in with their first call, and keep idle connections to other members. */
-const LOGIN_MS = 30_000;
+export const LOGIN_MS = 30_000;
 const KEEP_ALIVE_MS = 30_000;
 const CHECK_EVERY_MS = 500;
 /** Time for the last frames to reach the system before the sockets close. */

@@ -9,7 +9,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 
 /** Twice what admission control runs at once for a connection, so that the next requests arrive meanwhile. */
-const CONNECTION_BYTES = 2 * LIMITS.inflightPerConnectionBytes;
+export const CONNECTION_BYTES = 2 * LIMITS.inflightPerConnectionBytes;
 export const BUDGET_BYTES = 4 * CONNECTION_BYTES;
 /** Each connection may hold this much in any case, so that small calls are served beside a flood. */
 const GUARANTEED_BYTES = 64 * 1_024;

@@ -13,7 +13,7 @@ import type { AccessToken } from '../../net/handshake-authenticator.ts';
 /** Syntax of an access token: at least 32 characters, so that it cannot be guessed, all of them valid in an HTTP header. */
 const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;
 /** Maximum number of access tokens in one file. Each of them is compared at every handshake. */
-const MAX_TOKENS = 64;
+export const MAX_TOKENS = 64;
 export const MAX_TOKEN_FILE_BYTES = 32_768;
 /** It lies beside the file of the client tokens. node.json does not name it, because earlier releases refuse unknown fields. */
 export const LIMITED_TOKEN_FILE = 'limited.token';

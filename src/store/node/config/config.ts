@@ -113,7 +113,7 @@ export const NodeConfig = z.strictObject({
     .max(LIMITS.maxHistoryChanges)
     .optional()
     .describe(
-      `Key changes that the node keeps for reads of old revisions and for watches. Default: ${LIMITS.historyChanges}, or ${LIMITS.etcdHistoryChanges} with \`etcdApi\`.`,
+      `Key changes that the node keeps for reads of old revisions and for watches, [up to a size](limits.md#history). Default: ${LIMITS.historyChanges}, or ${LIMITS.etcdHistoryChanges} with \`etcdApi\`.`,
     ),
   quotaBytes: z
     .int()

@@ -9,7 +9,7 @@ import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from '.
 /** A starting node replaces a larger operation log by a copy of the data directory. */
 const RESTART_BYTES = 32 * 1_024 * 1_024;
 /** Maximum size of an operation log in bytes. Beyond, a running node stops recording. */
-const MAX_BYTES = 512 * 1_024 * 1_024;
+export const MAX_BYTES = 512 * 1_024 * 1_024;
 const FILE_MODE = 0o600;
 
 export class OperationLog {

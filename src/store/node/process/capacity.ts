@@ -9,12 +9,12 @@ import type { NodeLogger } from '../log/node-log.ts';
 import type { MemoryLimitMonitor } from './memory-limit-monitor.ts';
 
 /** File descriptors reserved for Node itself, the disk and the other members. */
-const OWN_FILES = 128;
+export const OWN_FILES = 128;
 /** The memory of the costliest idle connection (HTTP/2 over TLS) and watch (with its own gRPC stream), with a margin. */
-const CONNECTION_COST = { bytes: 64 * 1_024, heapBytes: 16 * 1_024 };
-const WATCH_COST = { bytes: 8 * 1_024, heapBytes: 6 * 1_024 };
+export const CONNECTION_COST = { bytes: 64 * 1_024, heapBytes: 16 * 1_024 };
+export const WATCH_COST = { bytes: 8 * 1_024, heapBytes: 6 * 1_024 };
 /** Connections may take this share of the memory, and so may watches. */
-const MEMORY_SHARE = 1 / 4;
+export const MEMORY_SHARE = 1 / 4;
 
 type Settings = Pick<NodeConfig, 'maxConnections' | 'maxWatches'>;
 

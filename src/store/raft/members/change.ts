@@ -42,7 +42,7 @@ export type MembershipChangeStartResult =
   | ({ readonly ok: false } & MembershipRefusal);
 
 /** Maximum number of former members whose names are remembered, so that no new member gets them. The oldest are dropped first. */
-const MAX_REMOVED = 1_000;
+export const MAX_REMOVED = 1_000;
 
 /** The next configuration, or why the change is refused. If the voters change, it is a joint one (Raft §6). */
 export function computeNextMembership(

@@ -33,7 +33,7 @@ export interface JournalUpdate {
   readonly refused?: number;
 }
 
-const MAX_ENTRIES = 20;
+export const MAX_ENTRIES = 20;
 const MAX_LABEL_UNITS = 80;
 
 /** Names a typed command in previews. A line that stays out of the shell's history is not repeated either. */
