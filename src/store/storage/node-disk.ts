@@ -141,12 +141,15 @@ export const nodeFsDisk: Disk = {
     fs.statfs(path, (error, found) => {
       // Returns the free space of the disk in bytes. Some file systems do not report free blocks; their free space counts as
       // unlimited.
-      if (error === null) done(null, found.blocks === 0 ? Number.POSITIVE_INFINITY : found.bsize * found.bavail);
+      if (error === null) done(null, found.blocks === 0 ? Number.POSITIVE_INFINITY : blockBytesOf(found) * found.bavail);
       else done(error, null);
     });
   },
   syncDir,
 };
+
+/** The unit of the counts of statfs. `bsize` is only the best size of a write, but older versions of Node report nothing else. */
+export const blockBytesOf = ({ bsize, frsize }: { readonly bsize: number; readonly frsize?: number }): number => frsize || bsize;
 
 const refuseWriting = (path: string, done: (error: Error) => void): void => done(new Error(`${path} is only read here`));
 
