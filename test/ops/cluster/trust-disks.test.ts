@@ -22,3 +22,7 @@ it('names the nodes that stay halted', async () => {
   const { notes } = await trustDisks({ admin }, { ...cluster, leader: null }, [asNodeId('n2')]);
   expect(notes).toEqual([expect.stringMatching(/^n3 is still halted/)]);
 });
+
+it('fails if there is no halt to lift', async () => {
+  await expect(trustDisks({ admin: vi.fn() }, fakeClusterStatus(3), [asNodeId('n2')])).rejects.toThrow('n2 has not halted');
+});
