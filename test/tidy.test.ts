@@ -67,7 +67,7 @@ const WITH_IO = [
 const OUTSIDE_THE_SIMULATOR = new RegExp(
   [
     'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts)',
-    'node/(?:process/real-|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
+    'node/(?:process/real-|check/|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/process/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
     'node/(?:main|config/load-config|config/secret-file|log/node-log|process/ready-descriptor|report/lazy-metrics)\\.ts',
   ].join('|'),

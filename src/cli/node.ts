@@ -1,8 +1,10 @@
 import { UsageError } from '../base/usage-error.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
-export async function runNodeServerCommand({ flags }: CliCommandInvocation<'node'>): Promise<number> {
+export async function runNodeServerCommand(invocation: CliCommandInvocation<'node'>): Promise<number> {
+  const { flags } = invocation;
   if (flags.config === null) throw new UsageError('node needs --config FILE', { next: 'see raftkv-tui node --help' });
+  if (flags.check) return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
   const { runNodeUntilSignal } = await import('../store/node/main.ts');
   return runNodeUntilSignal(flags.config, { acceptLoss: flags.acceptDataLoss, isNewCluster: flags.newCluster });
 }

@@ -3,6 +3,7 @@
  * library to the published client types.
  */
 import type { ClusterMember, CredentialFingerprint, MemberAddress, MembershipChangeReply } from '../store/net/api/service.ts';
+import type { NodeCheck } from '../store/replica/status.ts';
 
 export interface ListedMember extends MemberAddress {
   /** The member's role: voter or learner. Absent from nodes of release 0.1.0. */
@@ -17,6 +18,7 @@ export interface AdminRpcMethodResults {
     readonly limitedTokens?: readonly Omit<CredentialFingerprint, 'kind'>[] | undefined;
     readonly hostNames?: readonly string[] | undefined;
   };
+  readonly 'node.check': NodeCheck;
   readonly 'fault.set': { readonly rules: number };
   readonly 'fault.clear': object;
   readonly 'fault.stall': object;

@@ -116,7 +116,7 @@ function writeToken(site: Site, id: string, role: string): string {
 }
 
 /** Issues the node's certificate again, in a process whose clock is twenty years behind. */
-function expire(site: Site, id: string): string {
+async function expire(site: Site, id: string): Promise<string> {
   const script = `
     const { readFileSync, writeFileSync } = await import('node:fs');
     const { issueNodeCertificate } = await import(${JSON.stringify(resolve(import.meta.dirname, '../../src/ops/cluster/files/certificates.ts'))});
@@ -136,7 +136,8 @@ function expire(site: Site, id: string): string {
     id,
     site.host(id),
   ]);
-  site.signal(id, 'SIGHUP');
+  // A reload would refuse it.
+  await site.restart(id);
   return id;
 }
 
@@ -161,7 +162,9 @@ export const CREDENTIALS: readonly Trouble[] = [
     ]),
     isOnlyInDoctor: true,
   },
-  trouble('an expired certificate', 'certificate', /certificate of n\d has expired/, 1, (site, { one }) => [expire(site, one)]),
+  trouble('an expired certificate', 'certificate', /certificate of n\d has expired/, 1, async (site, { one }) => [
+    await expire(site, one),
+  ]),
   trouble('a certificate of another authority', 'certificate', /of n\d is from another authority/, 1, async (site, { one }) => {
     const { certificate, key } = await issueNodeCertificate(await createCertificateAuthority('other'), one, site.host(one));
     writeFileSync(site.path(one, 'node.crt'), certificate);
@@ -250,7 +253,7 @@ export const DISKS: readonly Trouble[] = [
 /** No console opens then: `attach` ends with the reason of each node. */
 export const BLACKOUTS: readonly Trouble[] = [
   trouble('expired certificates on all nodes', 'certificate', /certificate[^.]* has expired/, 4, (site) =>
-    IDS.map((id) => expire(site, id)),
+    Promise.all(IDS.map((id) => expire(site, id))),
   ),
   trouble('all nodes terminated', 'quorum', /No node is running|nothing listens/, 4, async (site) => {
     await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));

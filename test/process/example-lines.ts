@@ -49,7 +49,7 @@ const ENDLESS: Table<RegExp> = [
   [/ (start(?!.*--detach)|attach(?!.*--diagnose)|replay(?!.*--json)|debug)\b| scenario \S+ --live| --console/, CONSOLE],
   [/ learn(?! ls) [a-z-]+( --lang zh)?$/, CONSOLE],
   [/ watch (?!.*--limit)/, /put/],
-  [/ node --config/, /"serving"/],
+  [/ node --config(?!.* --check)/, /"serving"/],
   [/ lease keep-alive | lock \w+$| claim \w+ (\S+:\d+|--listen)$/, /\S/],
 ];
 
@@ -68,6 +68,8 @@ const EDITS: Table<string> = [
   [/ (rm|recover|refill)\b(?!.*--yes).*/, '$& --yes'],
   // For a node on another machine, `refill` prints the steps and exits with 1.
   [/ refill .*\.\/prod.*/, "$& 2>&1 | grep 'do this by hand'"],
+  // No node of the scene has halted, so `trust` refuses.
+  [/^raftkv-tui trust .*/, "$& 2>&1 | grep 'not halted'"],
   // The reader waits for an election, during which `status` exits with 4.
   [/^raftkv-tui status --cluster real$/, "timeout 60 sh -c 'until $&; do sleep 0.2; done'"],
   // With `:?`, the shell refuses a line whose address the scene has not set. `init` and `restore` connect to no address.

@@ -198,7 +198,8 @@ export class HandshakeAuthenticator {
       return refuse(403, 'leaseReads must be the same at all members');
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'invalid peer name');
-    if (peerCertificates && !hasCertificateFor(name, socket as TLSSocket)) return refuse(403, 'no certificate of that member');
+    const flaw = peerCertificates ? findCertificateFlaw(name, socket as TLSSocket) : null;
+    if (flaw !== null) return refuse(403, `no certificate of that member: ${flaw}`);
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
@@ -254,9 +255,11 @@ function hostName(host: string): string {
   return host.toLowerCase().replace(/:\d*$/, '');
 }
 
-/** Whether the cluster's authority signed the certificate, and it has `name` as a DNS subject alternative name. */
-function hasCertificateFor(name: string, socket: TLSSocket): boolean {
-  if (socket.authorized !== true) return false;
-  const names = socket.getPeerCertificate().subjectaltname ?? '';
-  return names.split(', ').includes(`DNS:${name}`);
+/** Null if the cluster's authority signed the certificate, and it has `name` as a DNS subject alternative name. */
+function findCertificateFlaw(name: string, socket: TLSSocket): string | null {
+  const { raw, subjectaltname = '' } = socket.getPeerCertificate() ?? {};
+  if (socket.authorized === true)
+    return subjectaltname.split(', ').includes(`DNS:${name}`) ? null : `it lacks the name DNS:${name}`;
+  // OpenSSL's code itself would be taken for a verdict on the certificate of this node.
+  return raw === undefined ? 'none has arrived' : String(socket.authorizationError).toLowerCase().replaceAll('_', ' ');
 }

@@ -28,7 +28,11 @@ export async function probeAddress(url: string, signal: AbortSignal): Promise<Ad
   // Either end may be wrong about TLS.
   const [secure, plain] = await Promise.all([exchange(address, true, signal), exchange(address, false, signal)]);
   if (signal.aborted) return null;
-  if (secure.certificate !== null) return describeReply(secure, `, with ${describeCertificate(secure.certificate)}`);
+  if (secure.certificate !== null)
+    return {
+      ...describeReply(secure, `, with ${describeCertificate(secure.certificate)}`),
+      certificate: summarize(secure.certificate),
+    };
   if (plain.reply !== '') return describeReply(plain, address.protocol === 'wss:' ? ', without TLS' : '');
   if (!plain.isAccepted) return plain.isClosed ? null : { kind: 'nothing', text: 'nothing accepts or refuses a TCP connection' };
   if (plain.isClosed) return { kind: 'closed', text: 'a program accepts connections, and closes them without an answer' };
@@ -45,6 +49,14 @@ function describeReply({ isClosed, reply }: Exchange, security: string): Address
   const server = /^server: *(.+)$/im.exec(reply)?.[1];
   const name = server === undefined ? '' : ` (${quote(server)})`;
   return { kind: 'other-program', text: `an HTTP server${name} that is not a node answers ${quote(firstLine)}${security}` };
+}
+
+function summarize({ subjectaltname = '', valid_from, valid_to }: PeerCertificate): AddressAnswer['certificate'] {
+  const names = subjectaltname
+    .slice(0, MAX_REPLY_LENGTH)
+    .split(', ')
+    .flatMap((name) => /^DNS:(.+)/.exec(name)?.[1] ?? []);
+  return { names, startsAt: Date.parse(valid_from) || 0, endsAt: Date.parse(valid_to) || 0 };
 }
 
 function describeCertificate({ issuer, subject, valid_to }: PeerCertificate): string {

@@ -147,6 +147,10 @@ export class ClientSide {
       createPublicRpcHandlers({
         ...this.#api,
         clock: host.clock,
+        check: () => this.#context.hooks.check?.([...this.#peerSide.replica.members.addresses.values()]),
+        noteFailedStart: (peer, error) => {
+          if (this.#peerSide.replica.members.addresses.has(peer)) this.#context.health?.links.noteFailedStart(peer, error);
+        },
         credentials,
         heldCalls: this.#clients.heldCalls,
         hostNames,

@@ -1,11 +1,16 @@
 import { InvariantViolation } from '../../base/assert.ts';
 import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
+import type { NodeCheck, StartProblem } from '../replica/status.ts';
+import { listPorts, resolveNames } from './check/address.ts';
+import { reportFailedStart } from './check/failed-start.ts';
+import { checkLoaded, checkNextStart } from './check/start-check.ts';
 import { CredentialWatch } from './config/credential-watch.ts';
-import { loadNodeConfig, NodeConfigError } from './config/load-config.ts';
+import { type LoadedNodeConfig, loadNodeConfig, NodeConfigError } from './config/load-config.ts';
+import { RecentErrors } from './health/recent-errors.ts';
 import { RunHistory } from './health/run-history.ts';
 import { createNodeLogger, ignoreStreamErrors } from './log/node-log.ts';
-import type { NodeStartConfirmations } from './node-context.ts';
+import type { NodeStartConfirmations, NodeStartOptions } from './node-context.ts';
 import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './process/ready-descriptor.ts';
 import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
@@ -21,6 +26,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   let node: RunningNode | null = null;
   let runs: RunHistory | null = null;
   let isStopping = false;
+  let problems: readonly StartProblem[] = [];
   // Until its configuration is read, the node is known only by that file.
   let log = createNodeLogger(configFile);
   const fatal = (error: Error): void => {
@@ -54,7 +60,10 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     const config = await loadNodeConfig(configFile);
     log = createNodeLogger(config.config.id);
     runs = new RunHistory(config.dataDir);
-    const starting = startNodeInThisProcess(config, { ...confirmed, onFatal: fatal, onServing }, runs).then((started) => {
+    problems = (await checkLoaded(config, listPorts(config.config))).filter(({ level }) => level !== 'note');
+    for (const { remedy, text } of problems) log('warn', `the check before the start found that ${text}`, { remedy });
+    const hooks = { ...confirmed, ...createCheckHooks(configFile, config), onFatal: fatal, onServing };
+    const starting = startNodeInThisProcess(config, hooks, runs).then((started) => {
       node = started;
       runs?.begin();
       const watch = new CredentialWatch(configFile, config, started, log);
@@ -66,10 +75,28 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   } catch (error) {
     const { message } = toError(error);
     log('error', 'cannot start', { error: message });
+    await reportFailedStart(configFile, [message, ...problems.map(({ text }) => `Its check found that ${text}.`)].join(' '));
     if (error instanceof NodeConfigError) return EXIT.config;
     return isDiskError(error) ? EXIT.disk : EXIT.failed;
   }
   return stopped.promise;
+}
+
+/** Calls that arrive together share one check. */
+function createCheckHooks(configFile: string, running: LoadedNodeConfig): Pick<NodeStartOptions, 'check' | 'observeLog'> {
+  const errors = new RecentErrors();
+  let pending: Promise<NodeCheck> | null = null;
+  return {
+    observeLog: (log) => errors.observe(log),
+    check: (urls) => {
+      pending ??= Promise.all([checkNextStart(configFile, running), resolveNames(urls)])
+        .then(([{ problems }, names]) => ({ problems, names, errors: errors.list() }))
+        .finally(() => {
+          pending = null;
+        });
+      return pending;
+    },
+  };
 }
 
 async function drainAndStop(node: RunningNode): Promise<void> {

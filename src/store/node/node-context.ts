@@ -1,6 +1,6 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
-import type { MemberStatus } from '../replica/status.ts';
+import type { MemberStatus, NodeCheck } from '../replica/status.ts';
 import { NodeCredentials } from './config/credentials.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { NodeStorageHandles } from './data/open-disk.ts';
@@ -22,6 +22,10 @@ export interface NodeStartConfirmations {
 export interface NodeStartOptions extends NodeStartConfirmations {
   /** Whether the first member of a new cluster campaigns as soon as it reaches a majority. Default: true. */
   readonly campaignsAtOnce?: boolean;
+  /** Answers `node.check`, given the URLs of the members. Only a node with a configuration file has it. */
+  readonly check?: (urls: readonly string[]) => Promise<NodeCheck>;
+  /** Wraps the node's logger, and so sees the lines that the log leaves out too. */
+  readonly observeLog?: (log: NodeLogger) => NodeLogger;
   readonly onFatal: (error: Error) => void;
   /** Called with the term each time this node has become leader and can answer linearizable reads. */
   readonly onServing?: ((term: number) => void) | null;

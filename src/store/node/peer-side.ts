@@ -112,7 +112,10 @@ export class PeerSide {
 
   accept(socket: FrameSocket, identity: Extract<AuthenticatedCaller, { role: 'peer' }>): void {
     this.peers.accept(identity.node, socket, identity.route);
-    if (identity.route.claim !== null) this.#context.health?.links.noteProcess(identity.node, identity.route.claim.process);
+    const links = this.#context.health?.links;
+    if (links === undefined) return;
+    socket.on('close', links.noteIncoming(identity.node, identity.route.ip));
+    if (identity.route.claim !== null) links.noteProcess(identity.node, identity.route.claim.process);
   }
 
   start(): void {
@@ -205,6 +208,7 @@ export class PeerSide {
         health?.links.noteRoundTrip(peer, ms);
       },
       isOutOfFiles: () => this.#context.process.isOutOfFiles,
+      onBreak: (peer, why) => health?.links.noteBreak(peer, why),
       onDialFailed: (peer, url, failure) => {
         metrics.loaded?.countPeerFailure(peer);
         health?.links.noteFailure(peer, url, failure);

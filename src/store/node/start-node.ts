@@ -90,7 +90,8 @@ export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks:
 
 async function startParts(host: NodeHost, loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
   const startedAt = host.clock.now();
-  const log = createQuietLogger(host.createLogger(loaded.config.id), () => host.clock.now(), loaded.config.logLevel);
+  const quiet = createQuietLogger(host.createLogger(loaded.config.id), () => host.clock.now(), loaded.config.logLevel);
+  const log = hooks.observeLog?.(quiet) ?? quiet;
   for (const warning of loaded.warnings ?? []) log('warn', warning);
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);

@@ -38,6 +38,8 @@ export function problemSignature(status: MemberStatus): string {
       link.refusal,
       link.refusedCopy,
       link.isFull,
+      link.incomingIp,
+      link.failedStart?.text,
     ]),
     [status.fileCheck?.damaged, links.map((link) => link.answer)],
     [status.halted?.cause, status.outdatedDisk, status.life],

@@ -41,7 +41,14 @@ import { HOLD_METHOD_SPECS } from './hold-methods.ts';
 import { method } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
-import { lifeSchema, memberStatusSchema, nodeEventSchema, nodeEventTopicSchema, raftLogRowSchema } from './status-schema.ts';
+import {
+  lifeSchema,
+  memberStatusSchema,
+  nodeCheckSchema,
+  nodeEventSchema,
+  nodeEventTopicSchema,
+  raftLogRowSchema,
+} from './status-schema.ts';
 import { TRACE_METHOD_SPECS } from './trace-methods.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
 import { VIEW_METHOD_SPECS } from './view-methods.ts';
@@ -298,6 +305,20 @@ export const RPC_METHODS = {
       }),
     role: 'admin',
     summary: 'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',
+    errors: [],
+  }),
+  'node.check': method({
+    params: () => z.strictObject({}),
+    result: nodeCheckSchema,
+    role: 'admin',
+    summary: 'Checks what the next start of this node needs, and lists its last errors.',
+    errors: [],
+  }),
+  'node.noteFailedStart': method({
+    params: () => z.strictObject({ node: nodeIdSchema, error: z.string().max(1_000) }),
+    result: () => z.object({}),
+    role: 'admin',
+    summary: 'Tells this node why another member could not start. Its status then shows that error.',
     errors: [],
   }),
   'node.log': method({

@@ -62,6 +62,13 @@ export const addressAnswerSchema = lazyValue(() =>
       .enum(['node', 'other-program', 'closed', 'mute', 'nothing'])
       .describe('`mute`: it accepts connections and says nothing. `nothing`: it accepts none.'),
     text: shortTextSchema.describe('A clause that can follow `At HOST:PORT,`. It contains text from the other end.'),
+    certificate: z
+      .object({
+        names: z.array(shortTextSchema).describe('Its DNS names.'),
+        startsAt: finiteNumberSchema,
+        endsAt: finiteNumberSchema,
+      })
+      .optional(),
   }),
 );
 
@@ -72,6 +79,31 @@ const refusedCopy = lazyValue(() =>
       .describe('`second`: another process of the member is connected. `older`: its disk was seen in a newer state.'),
     copy: processAddress(),
     member: processAddress(),
+  }),
+);
+
+const loggedError = lazyValue(() => z.object({ agoMs: nonNegativeIntSchema, text: shortTextSchema }));
+
+const startProblem = lazyValue(() =>
+  z.object({
+    topic: z.enum(['configuration', 'certificate', 'address', 'data', 'room']),
+    level: z
+      .enum(['fatal', 'error', 'warning', 'note'])
+      .describe('`fatal`: the node cannot start. `error`: it may start, but cannot do its work. `note`: it may be intended.'),
+    text: shortTextSchema,
+    remedy: shortTextSchema.optional(),
+  }),
+);
+
+const resolvedName = lazyValue(() =>
+  z.object({ host: shortTextSchema, ips: z.array(shortTextSchema), error: shortTextSchema.optional() }),
+);
+
+export const nodeCheckSchema = lazyValue(() =>
+  z.object({
+    problems: z.array(startProblem()),
+    names: z.array(resolvedName()).describe("The members' host names, as the node's machine resolves them."),
+    errors: z.array(loggedError()).describe('The last warnings, errors and refused handshakes of its log, oldest first.'),
   }),
 );
 
@@ -98,6 +130,14 @@ const linkStatus = lazyValue(() =>
     shortRuns: nonNegativeIntSchema
       .optional()
       .describe('How many processes of the peer in a row have ended within 30 s of connecting.'),
+    incomingIp: shortTextSchema.optional().describe("Where the peer's own connection to this node comes from, while it is open."),
+    breaks: z
+      .object({ count: nonNegativeIntSchema, last: loggedError() })
+      .optional()
+      .describe("How often the connection to the peer's latest process broke in the last ten minutes, and why it last did."),
+    failedStart: loggedError()
+      .optional()
+      .describe('Why the peer could not start, if it has reported that since it last connected.'),
     answer: addressAnswerSchema().optional().describe("What answers at the peer's address, while connections to it fail."),
   }),
 );
@@ -236,6 +276,10 @@ const healthFields = () => ({
   tcp: tcpCounters()
     .optional()
     .describe('The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.'),
+  scheduling: z
+    .object({ runningShare: finiteNumberSchema, waitingShare: finiteNumberSchema })
+    .optional()
+    .describe('The shares of the last half minute in which the main thread ran, and waited for a processor. Only on Linux.'),
   stalledShare: finiteNumberSchema
     .optional()
     .describe('The share of the last half minute in which the process would have made a ping late.'),
@@ -468,4 +512,8 @@ export const STATUS_TYPES = {
   DamagedFile: damagedFile,
   GroupMemory: groupMemory,
   TcpCounters: tcpCounters,
+  NodeCheck: nodeCheckSchema,
+  StartProblem: startProblem,
+  ResolvedName: resolvedName,
+  LoggedError: loggedError,
 } as const;

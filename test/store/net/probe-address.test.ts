@@ -38,7 +38,7 @@ it.each<readonly [string, () => Server, string, RegExp]>([
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const answer = await probe(`wss://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-  expect(answer).toEqual({ kind, text: expect.stringMatching(text) });
+  expect(answer).toMatchObject({ kind, text: expect.stringMatching(text) });
 });
 
 it('recognizes a node', async () => {

@@ -160,10 +160,11 @@ export const CLUSTER_PROGRAMS = [
     summary: 'Run one node in the foreground, for example on a machine of its own.',
     flags: {
       config: flag.file('the configuration file (JSON)'),
+      check: flag.switch('only check what a start needs; exit with 78 if it would fail, and 1 on other errors'),
       newCluster: flag.switch('use on the first start of a new cluster, when all data folders are empty'),
       acceptDataLoss: flag.switch('continue with the undamaged part of a log that no other node can repair'),
     },
-    examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster'],
+    examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster', 'node --config n1/node.json --check'],
     nodePath: ({ flags }) => flags.config,
     effect: ({ flags }) => (flags.acceptDataLoss ? 'irreversible' : 'reads'),
   }),

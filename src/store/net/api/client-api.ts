@@ -10,6 +10,7 @@ import type { StoredValue } from '../../kv/memory/value-bytes.ts';
 import { rangeQueryOf } from '../../kv/range.ts';
 import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
+import type { NodeCheck } from '../../replica/status.ts';
 import { parseRpcParams } from '../../wire/check.ts';
 import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from '../../wire/methods.ts';
 import { getOpenRpcDocument } from '../../wire/openrpc.ts';
@@ -47,6 +48,9 @@ export interface PublicHandlerOptions {
   readonly trace?: TraceService;
   /** Default: the node reports none. */
   readonly credentials?: () => readonly CredentialFingerprint[];
+  /** Default: the node finds nothing. */
+  readonly check?: () => Promise<NodeCheck> | undefined;
+  readonly noteFailedStart?: (peer: NodeId, error: string) => void;
   readonly hostNames?: readonly string[] | undefined;
   /** Default: the node reports none. */
   readonly listClients?: () => ClientSummary[];
@@ -91,6 +95,14 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...createViewHandlers(options.self, options.service, pace),
     ...nodeMethods(options, pace),
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
+    'node.check': async () => {
+      const { problems = [], names = [], errors = [] } = (await options.check?.()) ?? {};
+      return { problems: [...problems], names: names.map((name) => ({ ...name, ips: [...name.ips] })), errors: [...errors] };
+    },
+    'node.noteFailedStart': ({ node, error }) => {
+      options.noteFailedStart?.(node, error);
+      return {};
+    },
     'node.credentials': () => listCredentials(options),
     'node.trustDisk': async () => ({ lifted: (await options.trustDisk?.()) ?? false }),
     ...adminMethods(options.admin),

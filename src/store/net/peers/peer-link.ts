@@ -43,7 +43,7 @@ export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut
   readonly random: RandomSource;
   readonly log: NetworkLogger;
   readonly onOpen: () => void;
-  readonly onLost: () => void;
+  readonly onLost: (why: string) => void;
   readonly onDialFailed?: (url: string, failure: string) => void;
   readonly pingMs: number;
   readonly disks?: DiskHandshake | undefined;
@@ -250,7 +250,7 @@ export class PeerLink {
     this.#failure = why;
     this.#socket = null;
     if (this.#stop.signal.aborted) return;
-    this.#options.onLost();
+    this.#options.onLost(why);
     this.#retryLater();
   }
 

@@ -70,6 +70,7 @@ export interface PeerTransportOptions {
   /** Whether an injected fault drops everything that this node sends to the peer. */
   readonly isCut?: (peer: NodeId) => boolean;
   readonly onRoundTrip?: (peer: NodeId, ms: number) => void;
+  readonly onBreak?: (peer: NodeId, why: string) => void;
   readonly onDialFailed?: (peer: NodeId, url: string, failure: string) => void;
   readonly isOutOfFiles?: () => boolean;
 }
@@ -337,7 +338,8 @@ export class PeerTransport implements RaftTransport {
         this.#options.onPeerOpen?.(peer.id);
         if (entry !== undefined) this.#reportReached(peer.id, entry);
       },
-      onLost: () => {
+      onLost: (why) => {
+        options.onBreak?.(peer.id, why);
         const entry = this.#peers.get(peer.id);
         if (entry !== undefined) this.#onLost(peer.id, entry);
       },

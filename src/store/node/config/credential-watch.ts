@@ -6,11 +6,15 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 import { toError } from '../../../base/cluster-error.ts';
+import type { StartProblem } from '../../replica/status.ts';
+import { checkCertificates } from '../check/certificates.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from './load-config.ts';
 import { versionOfFile } from './secret-file.ts';
 
 const POLL_MS = 1_000;
+/** A refused certificate is tried again, because it may only not be valid yet. */
+const RETRY_POLLS = 60;
 
 type FileVersions = ReadonlyMap<string, string>;
 
@@ -28,11 +32,15 @@ export class CredentialWatch {
   /** The files as they were at the last attempt to load them. */
   #attempted: FileVersions;
   #polled: FileVersions = new Map();
+  #inUse: LoadedNodeConfig;
+  #reloaded: Promise<void> = Promise.resolve();
+  #pollsUntilRetry = Number.POSITIVE_INFINITY;
 
   constructor(configFile: string, loaded: LoadedNodeConfig, node: CredentialTarget, log: NodeLogger) {
     this.#configFile = configFile;
     this.#node = node;
     this.#log = log;
+    this.#inUse = loaded;
     this.#attempted = loaded.credentialFiles ?? new Map();
   }
 
@@ -40,13 +48,26 @@ export class CredentialWatch {
     clock.every(POLL_MS, () => this.#poll());
   }
 
-  /** If the new files are refused, the old credentials stay in use until the files change again. */
-  async reload(): Promise<void> {
+  /** If the new files are refused, the old credentials stay in use. Reloads run in order, so the newest files win. */
+  reload(): Promise<void> {
     // A failure may be the fault of node.json, so that file is watched too until a reload succeeds.
     this.#attempted = readVersions([...this.#attempted.keys(), this.#configFile]);
+    this.#pollsUntilRetry = Number.POSITIVE_INFINITY;
+    this.#reloaded = this.#reloaded.then(() => this.#load());
+    return this.#reloaded;
+  }
+
+  /** Resolves when the reloads that have begun are over. */
+  get settled(): Promise<void> {
+    return this.#reloaded;
+  }
+
+  async #load(): Promise<void> {
     try {
       const loaded = await loadNodeConfig(this.#configFile);
+      await this.#refuseWorseCertificates(loaded);
       this.#node.replaceCredentials(loaded);
+      this.#inUse = loaded;
       this.#attempted = loaded.credentialFiles ?? new Map();
     } catch (caught) {
       const error = toError(caught);
@@ -55,12 +76,26 @@ export class CredentialWatch {
     }
   }
 
+  /** If the certificates in use fail too, there is nothing to protect, and it must stay possible to withdraw a token. */
+  async #refuseWorseCertificates(loaded: LoadedNodeConfig): Promise<void> {
+    const error = await findCertificateError(loaded);
+    if (error === undefined) return;
+    if (error.level !== 'fatal' && (await findCertificateError({ ...this.#inUse, config: loaded.config })) !== undefined) return;
+    this.#pollsUntilRetry = RETRY_POLLS;
+    throw new Error(error.text);
+  }
+
   #poll(): void {
     const current = readVersions([...this.#attempted.keys()]);
     const hasSettled = isSame(current, this.#polled);
     this.#polled = current;
-    if (hasSettled && !isSame(current, this.#attempted)) void this.reload();
+    this.#pollsUntilRetry -= 1;
+    if (hasSettled && (this.#pollsUntilRetry <= 0 || !isSame(current, this.#attempted))) void this.reload();
   }
+}
+
+async function findCertificateError(loaded: LoadedNodeConfig): Promise<StartProblem | undefined> {
+  return (await checkCertificates(loaded)).find(({ level }) => level === 'fatal' || level === 'error');
 }
 
 const readVersions = (paths: readonly string[]): FileVersions => new Map(paths.map((path) => [path, versionOfFile(path)]));

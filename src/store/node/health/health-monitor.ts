@@ -24,6 +24,8 @@ interface Sample {
   readonly at: number;
   readonly stalledMs: number;
   readonly tcp: TcpCounters | null;
+  /** The nanoseconds for which the main thread has run, and has waited for a processor. */
+  readonly scheduled: readonly number[];
 }
 
 /** Watches the machine of a real node for `doctor`. It samples in the background, so reading the report costs nothing. */
@@ -60,6 +62,7 @@ export class HealthMonitor {
       fileCheck: this.#files.report,
       groupMemory: this.#groupMemory,
       tcp: this.#recentTcp(),
+      scheduling: this.#scheduling(),
       stalledShare: this.#stalledShare(),
     });
   }
@@ -77,6 +80,15 @@ export class HealthMonitor {
     return { sent: growthOf('sent'), resent: growthOf('resent'), outOfOrder: growthOf('outOfOrder') };
   }
 
+  #scheduling(): ProcessHealth['scheduling'] {
+    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
+    if (first === undefined || last === undefined || first === last || !first.scheduled[0] || !last.scheduled[0])
+      return undefined;
+    const shareOf = (at: number): number =>
+      Math.round(((last.scheduled[at] ?? 0) - (first.scheduled[at] ?? 0)) / (last.at - first.at) / 1e4) / 100;
+    return { runningShare: shareOf(0), waitingShare: shareOf(1) };
+  }
+
   #stalledShare(): number | undefined {
     const [first] = this.#samples;
     if (first === undefined) return undefined;
@@ -85,7 +97,8 @@ export class HealthMonitor {
 
   #sample(): void {
     this.#groupMemory = readGroupMemory() ?? undefined;
-    const sample = { at: performance.now(), stalledMs: this.#stalledMs(), tcp: readTcpCounters() };
+    const scheduled = readProcFile('self/schedstat').toString().split(' ').map(Number);
+    const sample = { scheduled, at: performance.now(), stalledMs: this.#stalledMs(), tcp: readTcpCounters() };
     this.#samples = [...this.#samples.slice(-LINK_WINDOW_MS / SAMPLE_MS), sample];
     // A disk that hangs must not block more than one thread.
     if (this.#isMeasuringSpace) return;

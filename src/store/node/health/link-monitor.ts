@@ -3,12 +3,23 @@ import { defined } from '../../../base/defined.ts';
 import { AddressProbes } from '../../net/address-probes.ts';
 import { classifyConnectFailure } from '../../net/connect-problem.ts';
 import { LATE_PING_MS, type LinkHealth, SHORT_RUN_MS } from '../../replica/health.ts';
-import type { PeerConnectionStatus } from '../../replica/status.ts';
+import type { LoggedError, PeerConnectionStatus } from '../../replica/status.ts';
 
 export const LINK_WINDOW_MS = 30_000;
 const RESTART_WINDOW_MS = 600_000;
+const BREAK_WINDOW_MS = 600_000;
+const MAX_BREAKS = 1_000;
+
+interface Incident {
+  readonly at: number;
+  readonly text: string;
+}
 
 interface PeerRecord {
+  /** Oldest first. */
+  breaks: Incident[];
+  incoming?: { readonly ip: string } | undefined;
+  failedStart?: Incident | undefined;
   pings: readonly { readonly at: number; readonly ms: number }[];
   process: string | null;
   /** When that process first connected; null once it has ended, or if it may be older than this node's process. */
@@ -17,7 +28,7 @@ interface PeerRecord {
   endedAt: number;
 }
 
-/** Collects the recent history of a node's links: late pings, restarts of the peers, and what answers where a peer should. */
+/** Collects the recent history of a node's links: late pings, breaks, restarts of the peers, and what answers where a peer should. */
 export class LinkMonitor {
   readonly #peers = new Map<NodeId, PeerRecord>();
   readonly #probes = new AddressProbes(() => {});
@@ -36,6 +47,29 @@ export class LinkMonitor {
     record.connectedAt = record.process === null ? null : performance.now();
     record.process = process;
     record.pings = [];
+    record.breaks = [];
+  }
+
+  /** Notes a connection from the peer. Returns the function to call when it closes. */
+  noteIncoming(peer: NodeId, ip: string): () => void {
+    const record = this.#recordOf(peer);
+    const incoming = { ip };
+    record.incoming = incoming;
+    record.failedStart = undefined;
+    return () => {
+      if (record.incoming === incoming) record.incoming = undefined;
+    };
+  }
+
+  noteBreak(peer: NodeId, text: string): void {
+    const { breaks } = this.#recordOf(peer);
+    if (breaks.push({ at: performance.now(), text }) > MAX_BREAKS) breaks.shift();
+  }
+
+  /** While the peer is connected, the report comes from a second process, and says nothing about the member. */
+  noteFailedStart(peer: NodeId, text: string): void {
+    const record = this.#recordOf(peer);
+    if (record.incoming === undefined) record.failedStart = { at: performance.now(), text };
   }
 
   noteFailure(peer: NodeId, url: string, failure: string): void {
@@ -49,7 +83,13 @@ export class LinkMonitor {
     const times = record.pings.filter(({ at }) => now - at < LINK_WINDOW_MS).map(({ ms }) => ms);
     const fastestMs = Math.min(...times);
     const late = times.filter((ms) => ms > 2 * fastestMs + LATE_PING_MS).length;
+    while (now - (record.breaks[0]?.at ?? now) > BREAK_WINDOW_MS) record.breaks.shift();
+    const lastBreak = record.breaks.at(-1);
+    const withAge = ({ at, text }: Incident): LoggedError => ({ agoMs: Math.round(now - at), text });
     return defined({
+      incomingIp: record.incoming?.ip,
+      breaks: lastBreak && { count: record.breaks.length, last: withAge(lastBreak) },
+      failedStart: record.failedStart && withAge(record.failedStart),
       pings: times.length === 0 ? undefined : { count: times.length, late },
       shortRuns: (now - record.endedAt < RESTART_WINDOW_MS && record.shortRuns) || undefined,
       answer: failure === undefined ? undefined : this.#probes.answerOf(peer, failure),
@@ -61,7 +101,7 @@ export class LinkMonitor {
   }
 
   #recordOf(peer: NodeId): PeerRecord {
-    const record = this.#peers.get(peer) ?? { pings: [], process: null, connectedAt: null, shortRuns: 0, endedAt: 0 };
+    const record = this.#peers.get(peer) ?? { breaks: [], pings: [], process: null, connectedAt: null, shortRuns: 0, endedAt: 0 };
     this.#peers.set(peer, record);
     return record;
   }

@@ -25,7 +25,7 @@ const storedRunsSchema = lazyValue(() =>
 type StoredRuns = z.infer<ReturnType<typeof storedRunsSchema>>;
 
 /** A missing or damaged file counts as an empty history. */
-function readRuns(dataDir: string): StoredRuns {
+export function readRuns(dataDir: string): StoredRuns {
   try {
     return storedRunsSchema().parse(JSON.parse(readFileSync(join(dataDir, RUNS_FILE), 'utf8')), { jitless: true });
   } catch {

@@ -150,6 +150,11 @@ export interface MemberStatus {
   readonly groupMemory?: GroupMemory | undefined;
   /** The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds. */
   readonly tcp?: TcpCounters | undefined;
+  /** The shares of the last half minute in which the main thread ran, and waited for a processor. Only on Linux. */
+  readonly scheduling?: {
+    readonly runningShare: number;
+    readonly waitingShare: number;
+  } | undefined;
   /** The share of the last half minute in which the process would have made a ping late. */
   readonly stalledShare?: number | undefined;
   /** Why the last reload of the tokens and certificates failed. */
@@ -249,6 +254,15 @@ export interface PeerConnectionStatus {
   } | undefined;
   /** How many processes of the peer in a row have ended within 30 s of connecting. */
   readonly shortRuns?: number | undefined;
+  /** Where the peer's own connection to this node comes from, while it is open. */
+  readonly incomingIp?: string | undefined;
+  /** How often the connection to the peer's latest process broke in the last ten minutes, and why it last did. */
+  readonly breaks?: {
+    readonly count: number;
+    readonly last: LoggedError;
+  } | undefined;
+  /** Why the peer could not start, if it has reported that since it last connected. */
+  readonly failedStart?: LoggedError | undefined;
   /** What answers at the peer's address, while connections to it fail. */
   readonly answer?: AddressAnswer | undefined;
 }
@@ -272,6 +286,12 @@ export interface AddressAnswer {
   readonly kind: "node" | "other-program" | "closed" | "mute" | "nothing";
   /** A clause that can follow `At HOST:PORT,`. It contains text from the other end. */
   readonly text: string;
+  readonly certificate?: {
+    /** Its DNS names. */
+    readonly names: readonly string[];
+    readonly startsAt: number;
+    readonly endsAt: number;
+  } | undefined;
 }
 
 export interface StorageLimitWarning {
@@ -370,4 +390,31 @@ export interface TcpCounters {
   readonly resent: number;
   /** A link that is cut causes retransmissions too, but none of these. */
   readonly outOfOrder: number;
+}
+
+export interface NodeCheck {
+  readonly problems: readonly StartProblem[];
+  /** The members' host names, as the node's machine resolves them. */
+  readonly names: readonly ResolvedName[];
+  /** The last warnings, errors and refused handshakes of its log, oldest first. */
+  readonly errors: readonly LoggedError[];
+}
+
+export interface StartProblem {
+  readonly topic: "configuration" | "certificate" | "address" | "data" | "room";
+  /** `fatal`: the node cannot start. `error`: it may start, but cannot do its work. `note`: it may be intended. */
+  readonly level: "fatal" | "error" | "warning" | "note";
+  readonly text: string;
+  readonly remedy?: string | undefined;
+}
+
+export interface ResolvedName {
+  readonly host: string;
+  readonly ips: readonly string[];
+  readonly error?: string | undefined;
+}
+
+export interface LoggedError {
+  readonly agoMs: number;
+  readonly text: string;
 }

@@ -1,13 +1,14 @@
 import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { issueNodeCertificate } from '../../../../src/ops/cluster/files/certificates.ts';
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { CredentialWatch } from '../../../../src/store/node/config/credential-watch.ts';
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 
 let root = '';
+let watch: CredentialWatch;
 let tick = (): void => {};
 const outcomes: string[] = [];
 const at = (path: string): string => join(root, path);
@@ -16,7 +17,7 @@ const at = (path: string): string => join(root, path);
 async function poll(times: number): Promise<readonly string[]> {
   for (let done = 0; done < times; done += 1) {
     tick();
-    await nextTurn();
+    await watch.settled;
   }
   return outcomes.splice(0);
 }
@@ -25,7 +26,8 @@ beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'raftkv-watch-'));
   await createMachineFolders({ out: root, machines: ['n1', 'n2'].map((id) => ({ id, host: id, port: 7000 })) });
   const node = { replaceCredentials: () => outcomes.push('loaded'), noteReloadFailure: () => outcomes.push('refused') };
-  new CredentialWatch(at('n1/node.json'), await loadNodeConfig(at('n1/node.json')), node, () => {}).start({
+  watch = new CredentialWatch(at('n1/node.json'), await loadNodeConfig(at('n1/node.json')), node, () => {});
+  watch.start({
     every: (_, run) => {
       tick = run;
       return () => {};
@@ -36,9 +38,11 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 it('waits until a certificate and its key have both been copied, and loads them once', async () => {
   expect(await poll(3)).toEqual([]);
-  copyFileSync(at('n2/node.crt'), at('n1/node.crt'));
+  const authority = { certificate: readFileSync(at('ca.crt'), 'utf8'), key: readFileSync(at('ca.key'), 'utf8') };
+  const { certificate, key } = await issueNodeCertificate(authority, 'n1');
+  writeFileSync(at('n1/node.crt'), certificate);
   expect(await poll(1)).toEqual([]);
-  copyFileSync(at('n2/node.key'), at('n1/node.key'));
+  writeFileSync(at('n1/node.key'), key);
   expect(await poll(5)).toEqual(['loaded']);
 });
 
@@ -49,4 +53,10 @@ it('reports a failure once, and tries again when node.json is corrected', async 
   expect(await poll(5)).toEqual(['refused']);
   writeFileSync(at('n1/node.json'), config);
   expect(await poll(5)).toEqual(['loaded']);
+});
+
+it('keeps a working certificate in place of one that peers would refuse, and tries that one again later', async () => {
+  for (const file of ['node.crt', 'node.key']) copyFileSync(at(`n2/${file}`), at(`n1/${file}`));
+  expect(await poll(5)).toEqual(['refused']);
+  expect(await poll(60)).toEqual(['refused']);
 });

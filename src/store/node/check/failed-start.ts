@@ -1,0 +1,45 @@
+/** Tells the other members why this node could not start, so that `doctor` can show it from any machine. */
+import { readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { asNodeId } from '../../../base/brand.ts';
+import { editedText } from '../../../base/text/edited-text.ts';
+import { connectRpcSocket, REAL_DIAL_HOST } from '../../net/connect.ts';
+import { parseFirstAccessToken } from '../config/access-tokens.ts';
+import { NodeConfig } from '../config/config.ts';
+import { expandVariables } from '../config/config-variables.ts';
+import { chooseInitialMembers, readMembersFile } from '../config/members-file.ts';
+
+const TIMEOUT_MS = 1_000;
+const MAX_ERROR_LENGTH = 1_000;
+
+/** Reads only what it needs of the configuration, since the rest may be the reason. Never rejects. */
+export async function reportFailedStart(file: string, error: string): Promise<void> {
+  const folder = dirname(resolve(file));
+  const read = (path: string): string => editedText(readFileSync(resolve(folder, path)));
+  try {
+    const { value } = expandVariables(JSON.parse(read(resolve(file))), process.env);
+    const { id, members, tls, tokens } = NodeConfig.pick({ id: true, members: true, tls: true, tokens: true })
+      .strip()
+      .parse(value);
+    // The token goes only to a peer that has proved who it is.
+    if (tls === undefined) return;
+    const access = { token: parseFirstAccessToken(read(tokens.admin)), tls: { ca: read(tls.caFile) }, timeoutMs: TIMEOUT_MS };
+    const peers = chooseInitialMembers(members, readMembersFile(folder)).filter(
+      (peer) => peer.id !== id && peer.url.startsWith('wss:'),
+    );
+    await Promise.allSettled(
+      peers.map(async (peer) => {
+        const socket = await connectRpcSocket(
+          { ...access, url: peer.url, node: asNodeId(peer.id) },
+          { handlers: new Map(), log: () => {} },
+          REAL_DIAL_HOST,
+        );
+        await socket
+          .request('node.noteFailedStart', { node: id, error: error.slice(0, MAX_ERROR_LENGTH) }, TIMEOUT_MS)
+          .finally(() => socket.close());
+      }),
+    );
+  } catch {
+    // The node's own log has the error.
+  }
+}
