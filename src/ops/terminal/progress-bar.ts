@@ -2,7 +2,7 @@
 
 import { renderProgressBar } from '../../base/text/columns.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { TextSink } from './io.ts';
 import { StatusLine } from './status-line.ts';
 
@@ -13,7 +13,7 @@ export interface ProgressBarState {
   /** Work that a long command has finished, in the same unit as `total`, which is null if unknown. */
   readonly done: number;
   readonly total: number | null;
-  /** The number that a command's progress bar shows, such as records; `noun` names its unit. */
+  /** The number that a command's progress bar shows, such as records; `noun` names its unit, and begins with a regular plural. */
   readonly count: number;
   readonly noun: string;
 }
@@ -51,7 +51,7 @@ export class ProgressBar {
 
   #text({ done, total, count, noun }: ProgressBarState, elapsedMs: number): string {
     const rate = ((count - this.#countAtStart) / elapsedMs) * 1_000;
-    const head = `${formatWithCommas(count)} ${noun}  ${formatWithCommas(rate)}/s`;
+    const head = `${formatCountWithNoun(count, noun.replace(/s\b/, ''), noun)}  ${formatWithCommas(rate)}/s`;
     if (total === null || total <= 0) return `${head}  ${formatElapsedTime(elapsedMs)}`;
     const part = Math.min(1, done / total);
     const progressed = done - (this.#doneAtStart ?? 0);
