@@ -1,11 +1,11 @@
-/** The generated parts of docs/reference/commands.md. The arguments, flags and examples of a command are left to `--help`. */
+/** The generated parts of docs/reference/commands.md. The summary, flags and examples of a command are left to `--help`. */
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { flagHelp } from '../../src/cli/help.ts';
 import { paramHelp } from '../../src/cli/program.ts';
 import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
 import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
-import { code, plain, table } from './markdown.ts';
+import { code } from './markdown.ts';
 
 const GROUPS = Map.groupBy(
   COMMAND_REGISTRY.filter(({ isHidden }) => isHidden !== true),
@@ -18,10 +18,10 @@ function nameOf(spec: CommandSpec): string {
   return spec.surfaces.length === 1 ? `$ ${argvName(spec)}` : argvName(spec);
 }
 
-function row(spec: CommandSpec): readonly string[] {
+function item(spec: CommandSpec): string {
   const usage = [nameOf(spec), ...spec.params.map((param) => paramHelp(param).term)].join(' ');
-  const aliases = spec.aliases.length === 0 ? '' : ` Alias: ${spec.aliases.map(code).join(', ')}.`;
-  return [code(usage), plain(spec.summary) + aliases];
+  const aliases = spec.aliases.length === 0 ? '' : ` (also ${spec.aliases.map(code).join(', ')})`;
+  return `- ${code(usage)}${aliases}`;
 }
 
 export const globalFlagList = (): string =>
@@ -31,8 +31,5 @@ export const globalFlagList = (): string =>
 
 export const commandSections = (): string =>
   [...GROUPS]
-    .flatMap(([group, specs]) => [
-      `## ${group.charAt(0).toUpperCase()}${group.slice(1)}`,
-      table(['command', 'does'], specs.map(row)),
-    ])
+    .flatMap(([group, specs]) => [`## ${group.charAt(0).toUpperCase()}${group.slice(1)}`, specs.map(item).join('\n')])
     .join('\n\n');

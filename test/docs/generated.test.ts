@@ -3,8 +3,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { expect, it } from 'vitest';
-import { FIXED_ACTIONS, keyLabel } from '../../src/console/input/keymap.ts';
-import { DEFAULT_KEYMAP, VIEWS } from '../../src/console/panes/all.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
@@ -16,33 +14,6 @@ import { MANUAL_PAGES, readPage } from './pages.ts';
 import { renderProtocolMarkdown } from './protocol-markdown.ts';
 import { goldenScreen } from './screens.ts';
 import { settingsTable } from './settings-reference.ts';
-
-/** One table for each place, so that a row need not repeat its views. */
-function keyTables(): string {
-  const bindings = DEFAULT_KEYMAP.filter(({ action }) => !VIEWS.some(({ id }) => action === `view-${id}`));
-  return [...Map.groupBy(bindings, ({ views }) => placeOf(views))]
-    .flatMap(([place, group]) => {
-      const rows = group.map(({ action, keys, summary, views }) => {
-        const where = place === SOME_VIEWS ? `${titlesOf(views ?? [])}: ` : '';
-        const name = FIXED_ACTIONS.includes(action) ? '' : ` (${code(action)})`;
-        return [keys.map((key) => code(keyLabel(key))).join(' '), where + summary + name];
-      });
-      return [`## ${place}`, table(['key', 'does'], rows)];
-    })
-    .join('\n\n');
-}
-
-const SOME_VIEWS = 'In some views';
-
-function placeOf(views: readonly string[] | null): string {
-  if (views === null) return 'Everywhere';
-  if (views.length === 1) return `In the ${titlesOf(views)} view`;
-  return views.length > VIEWS.length / 2 ? 'In most views' : SOME_VIEWS;
-}
-
-function titlesOf(views: readonly string[]): string {
-  return VIEWS.flatMap(({ id, title }) => (views.includes(id) ? title : [])).join(', ');
-}
 
 const lessonTable = (): string =>
   table(
@@ -83,7 +54,6 @@ const PARTS: readonly Part[] = [
   ...MANUAL_PAGES.flatMap(screensOf),
   ['reference/commands.md', 'flags', globalFlagList],
   ['reference/commands.md', 'commands', commandSections],
-  ['reference/keyboard.md', 'keys', keyTables],
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/limits.md', 'limits', limitSections],
   ['reference/node-json.md', 'settings', settingsTable],
