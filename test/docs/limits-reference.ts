@@ -5,6 +5,8 @@ import { LONGEST_MS } from '../../src/base/text/duration.ts';
 import { formatWithCommas as count } from '../../src/base/text/wording.ts';
 import { MAX_LINE_LENGTH, MAX_OPERATIONS } from '../../src/check/parse-history.ts';
 import { MAX_REPETITIONS } from '../../src/cli/explore/request-injector.ts';
+import { WATCHES_PER_CONNECTION } from '../../src/client/watch/watch-router.ts';
+import { RESERVED_NUMBERS } from '../../src/client/write/session-write.ts';
 import { MAX_BLOCKED, MAX_CANCELLED } from '../../src/client/write/write-order.ts';
 import { MAX_UNITS as WRITE_WINDOW_UNITS } from '../../src/client/write/write-window.ts';
 import { MAX_CLIPBOARD_BYTES } from '../../src/console/actions/keys.ts';
@@ -19,6 +21,7 @@ import { MAX_COMMANDS } from '../../src/lab/explore/saved-run.ts';
 import { MAX_REPEATS } from '../../src/lab/scenario/statement.ts';
 import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../../src/ops/cluster/faults/active-fault.ts';
 import { MAX_ROWS } from '../../src/ops/cluster/trace/message-log.ts';
+import { MAX_WAITING } from '../../src/ops/cluster/watch/linearizability-monitor.ts';
 import { MAX_TRAFFIC_RATE } from '../../src/ops/commands/console-commands.ts';
 import { MAX_DELAY_MS } from '../../src/ops/commands/faults/client-actions.ts';
 import { MAX_ENTRIES } from '../../src/ops/commands/keys/change/journal.ts';
@@ -33,6 +36,7 @@ import { MAX_CELL_LENGTH } from '../../src/ops/transfer/formats/spreadsheet.ts';
 import { MAX_CELLS } from '../../src/ops/transfer/formats/table.ts';
 import {
   MAX_CLIENT_NAME_LENGTH,
+  MAX_FAULT_DELAY_MS,
   MAX_FAULT_PREFIX_LENGTH,
   MAX_LINK_FAULT_RULES,
   MAX_LOST_REPLIES,
@@ -134,8 +138,8 @@ A node derives these limits for both ports together when it starts, and logs the
 | \`maxConnections\` | ${percent(MEMORY_SHARE)} of the memory at ${size(CONNECTION_COST.bytes)} each, or of V8's heap at ${size(CONNECTION_COST.heapBytes)} if that is less, but at least ${count(LIMITS.minConnections)} |
 | \`maxWatches\` | the same at ${size(WATCH_COST.bytes)} and ${size(WATCH_COST.heapBytes)}, but at least ${count(LIMITS.minWatches)} |
 
-The nodes of a local cluster divide the memory among themselves. Plan for every client to connect to every node, and to open more
-connections if it has many watches. At a limit, a client tries the other nodes, and then fails with \`OVERLOADED\`.
+The nodes of a local cluster divide the memory among themselves. Plan for every client to connect to every node, and to open another
+connection for every ${WATCHES_PER_CONNECTION} watches. At a limit, a client tries the other nodes, and then fails with \`OVERLOADED\`.
 
 Connections also count against the limit of open files (\`LimitNOFILE\`, \`ulimit -Hn\`). Of these, a node reserves ${OWN_FILES} for its disk and
 peers, ${LIMITS.adminConnections} for admins, and up to ${LIMITS.pendingConnections} for connections that have not logged in, which therefore cannot lock clients out.
@@ -164,6 +168,7 @@ The node may take three intervals to notice a dead connection, and a client a th
 | what | limit |
 |---|---|
 | writes | ${WINDOW} or about ${size(WRITE_WINDOW_UNITS)} in flight, and ${count(MAX_BLOCKED)} waiting. Further ones get \`OVERLOADED\`, so use several clients. |
+| writes to one key | ${WINDOW - RESERVED_NUMBERS} in flight |
 | cancelled writes that \`retry()\` can repeat | ${count(MAX_CANCELLED)}. Older ones count as superseded. |
 | unread events of a watch | ${count(LIMITS.watchBacklog)} or ${size(LIMITS.watchBacklogUnits)}. The watch then pauses. |
 
@@ -199,6 +204,7 @@ The limits on keys, writes and leases apply here too. These differ:
 | clipboard | ${size(MAX_CLIPBOARD_BYTES)} |
 | your own keys for one action | ${MAX_KEYS} |
 | traffic | ${count(MAX_TRAFFIC_RATE)} writes a second |
+| operations waiting for the console's check | ${count(MAX_WAITING)}. Older ones are left out. |
 | recording | the newest ${size(LIMITS.recordingBytes)}. \`replay\` reads up to ${size(LIMITS.recordingFileBytes)}. |
 | traced messages | ${LIMITS.traceRecords} on a node. The console keeps ${count(MAX_ROWS.election)} of elections, ${count(MAX_ROWS.preVote)} pre-votes, ${count(MAX_ROWS.routine)} heartbeats and ${count(MAX_ROWS.other)} others. |
 
@@ -209,7 +215,7 @@ The limits on keys, writes and leases apply here too. These differ:
 | active faults | ${MAX_ACTIVE_FAULTS}, with ${MAX_LINK_FAULT_RULES} rules for links. You can undo ${MAX_LINK_FAULT_UNDO_STEPS} changes of a link. |
 | \`stall\` | ${time(LIMITS.minStallMs)} to ${time(LIMITS.maxStallMs)} |
 | \`clock --rate\` | ${LIMITS.minClockRate} to ${LIMITS.maxClockRate} |
-| delayed messages of a node | ${count(LIMITS.heldMessages)}. Further ones are dropped. |
+| delay of a link | ${time(MAX_FAULT_DELAY_MS)}. A node holds ${count(LIMITS.heldMessages)} messages, and drops further ones. |
 | delay of a client | ${time(MAX_DELAY_MS)}. Its connection is closed if it holds ${count(MAX_HELD.messages)} messages or ${size(MAX_HELD.bytes)}, or the node ${size(MAX_HELD.nodeBytes)}. |
 | \`lose-reply\` | ${count(MAX_LOST_REPLIES)} for \`--count\`, ${count(MAX_WRITE_NUMBER)} for \`--nth\`, and ${MAX_FAULT_PREFIX_LENGTH} characters for \`--prefix\` |
 | \`--operation-log\` | ${size(MAX_OPERATION_LOG_BYTES)}. The node then stops recording. |

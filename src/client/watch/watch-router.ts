@@ -18,7 +18,7 @@ export interface WatchListener {
 }
 
 /** The form that nodes of every release accept. */
-const WATCHES_PER_CONNECTION = 64;
+export const WATCHES_PER_CONNECTION = 64;
 export const ACCEPT_MS = 2_000;
 
 /** One connection to `node`. The pool holds one for each endpoint object, so further lanes use copies of it. */

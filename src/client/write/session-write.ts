@@ -14,7 +14,7 @@ import type { ClientWriteSession } from './write-session.ts';
 import type { WriteWindow } from './write-window.ts';
 
 /** Pipelined writes leave this many sequence numbers to the writes of other keys. */
-const RESERVED_NUMBERS = LIMITS.sessionReplies / 8;
+export const RESERVED_NUMBERS = LIMITS.sessionReplies / 8;
 /**
  * Releases up to 0.4.0 refuse `after`. Writes then wait for their blockers' responses instead, and try `after` again after this
  * long, since the leader may have been upgraded.

@@ -9,6 +9,7 @@ import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOp
 import {
   MAX_CLIENT_FAULT_RULES,
   MAX_CLIENT_NAME_LENGTH,
+  MAX_FAULT_DELAY_MS,
   MAX_FAULT_PREFIX_LENGTH,
   MAX_FAULT_SEED,
   MAX_LINK_FAULT_RULES,
@@ -19,7 +20,7 @@ import {
 
 const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
 const probability = z.number().min(0).max(1);
-const delay = z.number().min(0).max(60_000);
+const delay = z.number().min(0).max(MAX_FAULT_DELAY_MS);
 const span = lazyValue(() =>
   z.tuple([delay, delay]).refine(([min, max]) => min <= max, 'the minimum delay must not exceed the maximum'),
 );

@@ -17,7 +17,7 @@ import type { LinearizabilityStatus } from '../driver.ts';
 /** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
 const BATCH_SIZE = 1_024;
 /** Operations that may wait while others are checked. At the limit, the older ones are left out. */
-const MAX_WAITING = 4_096;
+export const MAX_WAITING = 4_096;
 const PAUSE_MS = 200;
 /** Steady traffic never pauses, and its verdict must not wait for a full slice. */
 const MAX_WAIT_MS = 3_000;
