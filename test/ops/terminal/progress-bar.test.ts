@@ -8,7 +8,7 @@ it.each([
 ])('counts %i of %s in plain English', (count, noun, expected) => {
   const shown: string[] = [];
   let now = 0;
-  const bar = new ProgressBar({ write: (text) => shown.push(String(text)) > 0 }, false, () => now);
+  const bar = new ProgressBar({ write: (text) => shown.push(String(text)) > 0, once: () => {} }, false, () => now);
   now = 60_000;
   bar.update({ done: 0, total: null, count, noun });
   expect(shown.join('')).toContain(expected);
