@@ -18,12 +18,12 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     {
       before: 'sh upgrade.sh n1 host1',
       lines: [
-        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.4.0.tgz host1: && scp raftkv-tui-0.4.0.tgz host2: && scp raftkv-tui-0.4.0.tgz host3:',
-        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.4.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait; rm -f prod/life.json",
-        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.4.0'; }",
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.5.0.tgz host1: && scp raftkv-tui-0.5.0.tgz host2: && scp raftkv-tui-0.5.0.tgz host3:',
+        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.5.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
+        "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.5.0'; }",
       ],
     },
-    // Store something that the previous release cannot read.
+    // Store batches, which the refilled nodes must receive too.
     {
       before: 'for i in 1 2 3; do sh downgrade.sh n$i host$i',
       lines: [
@@ -35,7 +35,7 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
       before: null,
       lines: [
         'raftkv-tui can-stop n1 --wait 1m --cluster ./prod',
-        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.5.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
+        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.6.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
       ],
     },
   ],
