@@ -30,7 +30,8 @@ export interface ParsedArgv {
 
 export async function dispatch(io: CliIo, { spec, word, positional, given }: ParsedArgv): Promise<number> {
   const globals = globalsOf(given, io, spec, positional);
-  assertSupportsCluster(spec, globals);
+  const isRemote = given.some(({ key }) => key === spec.remoteFlag);
+  assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
   assertComplete(spec, positional, given);
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
@@ -41,7 +42,7 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   if (effectOf(spec, args) === 'reads') return run(invocation);
   const { admitProgram } = await import('../ops/commands/gate.ts');
   const { readOnlyReasonOf } = await import('../ops/terminal/write-access.ts');
-  const name = await clusterOnDisk(spec, args, globals.cluster);
+  const name = isRemote ? null : await clusterOnDisk(spec, args, globals.cluster);
   const open = admitProgram(io.open, name === null ? undefined : readOnlyReasonOf(io.env, name));
   return run({ ...invocation, io: { ...io, open } });
 }
@@ -132,7 +133,10 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next: `use a command that accepts it: ${others.map(argvName).join(', ')}`,
+      next:
+        spec.remoteFlag !== undefined
+          ? `add --${spec.remoteFlag} to work on running nodes`
+          : `use a command that accepts it: ${others.map(argvName).join(', ')}`,
     });
   }
   if (urls.length > 0) return;

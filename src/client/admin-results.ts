@@ -25,7 +25,7 @@ export interface AdminRpcMethodResults {
   readonly 'cluster.transferLeadership': object;
   readonly 'cluster.campaign': object;
   readonly 'node.trustDisk': { readonly lifted: boolean };
-  readonly 'cluster.members': { readonly clusterId?: string };
+  readonly 'cluster.members': { readonly clusterId?: string; readonly configuredId?: string };
   readonly 'cluster.addMember': MembershipChangeReply;
   readonly 'cluster.promoteMember': MembershipChangeReply;
   readonly 'cluster.removeMember': MembershipChangeReply;

@@ -1,47 +1,29 @@
 /** Reads backups, and the snapshots of nodes, from files, pipes and standard input. */
 import { createReadStream } from 'node:fs';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { RpcError } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { KvMachine } from '../../store/kv/machine.ts';
-import { SnapshotRestorer } from '../../store/kv/snapshot.ts';
-import { type BackupDescription, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
+import { type BackupDescription, BackupLoader, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
 
-export function verifyBackupFile(path: string, input: NodeJS.ReadableStream): Promise<BackupDescription> {
-  const verifier = new BackupVerifier();
-  return readBackupFile(
-    path,
-    input,
-    (bytes) => verifier.push(bytes),
-    () => verifier.end(),
-  );
+type Forward = (bytes: Buffer) => Promise<void>;
+
+/** `forward` gets each part of the file. The next one is read when it has resolved. */
+export function verifyBackupFile(path: string, input: NodeJS.ReadableStream, forward?: Forward): Promise<BackupDescription> {
+  return readBackupFile(path, input, new BackupVerifier(), forward);
 }
 
 /** Loads a backup and builds the key-value state from it. Rejects with an Error if the file is damaged. */
-export function loadBackupFile(
-  path: string,
-  input: NodeJS.ReadableStream,
-): Promise<{ readonly machine: KvMachine; readonly description: BackupDescription }> {
-  const restorer = new SnapshotRestorer();
-  const verifier = new BackupVerifier((chunk) => restorer.add(chunk));
-  return readBackupFile(
-    path,
-    input,
-    (bytes) => verifier.push(bytes),
-    () => {
-      const description = verifier.end();
-      const { keys, sessions, stateHash: hash } = description;
-      return { machine: restorer.finish({ keys, sessions, hash }), description };
-    },
-  );
+export function loadBackupFile(path: string, input: NodeJS.ReadableStream): Promise<ReturnType<BackupLoader['end']>> {
+  return readBackupFile(path, input, new BackupLoader());
 }
 
 /** Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is damaged. */
 async function readBackupFile<T>(
   path: string,
   input: NodeJS.ReadableStream,
-  push: (bytes: Buffer) => void,
-  end: () => T,
+  reader: { push(bytes: Buffer): void; end(): T },
+  forward?: Forward,
 ): Promise<T> {
   const stream = path === '-' ? input : createReadStream(path, { highWaterMark: 256 * 1_024 });
   let readBytes = 0;
@@ -49,11 +31,12 @@ async function readBackupFile<T>(
     for await (const portion of stream) {
       const bytes = Buffer.from(portion);
       readBytes += bytes.length;
-      push(bytes);
+      reader.push(bytes);
+      await forward?.(bytes);
     }
-    return end();
+    return reader.end();
   } catch (error) {
-    if (error instanceof UsageError) throw error;
+    if (error instanceof UsageError || error instanceof RpcError) throw error;
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
     const position = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
     const detail = errorMessageOf(error);

@@ -2,7 +2,6 @@
 
 import { majority } from '../../base/majority.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { assertStoreFiles } from '../cluster/launch/engine.ts';
 import {
@@ -17,8 +16,11 @@ import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
+import { isLive, recoverOverNetwork } from './live.ts';
+import { describeBestLog, describeDisk, describeLoss, describeRecovered } from './wording.ts';
 
-export async function runRecoverCommand(invocation: CliCommandInvocation): Promise<number> {
+export async function runRecoverCommand(invocation: CliCommandInvocation<'recover'>): Promise<number> {
+  if (isLive(invocation)) return recoverOverNetwork(invocation);
   const folder = invocation.args[0];
   if (folder !== undefined) return recoverOne(invocation, folder);
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
@@ -49,17 +51,11 @@ function isConfirmed(invocation: CliCommandInvocation, plan: ClusterRecoveryPlan
 }
 
 function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRecoveryPlan): readonly string[] {
-  const { index, term } = best.last;
-  const rows = nodes.map(({ id, last, state, problem }) => {
-    const has = last === null || state === 'empty' ? '' : `, has everything up to entry ${last.index} of term ${last.term}`;
-    return `${id}  ${state}${has}${problem === null ? '' : `: ${problem}`}`;
-  });
   const others = voters.filter((voter) => nodes.every(({ id, state }) => id !== voter || state !== 'whole'));
   const loss = losesNothing
     ? `No acknowledged write is lost: each was on ${majority(voters.length)} of ${voters.length} disks.`
-    : `Later entries that only ${joinWithConjunction(others)} had are lost. Their number is unknown.`;
-  const choice = `${best.owner.nodeId} has the most data: up to entry ${index} of term ${term}, written at ${new Date(lastTime).toISOString()}.`;
-  return [...rows, choice, loss];
+    : describeLoss(others);
+  return [...nodes.map(describeDisk), describeBestLog(best.owner.nodeId, best.last, lastTime), loss];
 }
 
 async function report(
@@ -69,7 +65,7 @@ async function report(
 ): Promise<number> {
   if (result === null) return 1;
   const lines = [
-    `recovered ${formatCountWithNoun(result.keys, 'key')} from ${result.from}; the revision is ${result.revision}`,
+    describeRecovered(result),
     ...result.kept.map((path) => `  the old data: ${path}`),
     ...next.map((step) => `  ${step}`),
   ];

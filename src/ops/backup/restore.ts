@@ -1,14 +1,15 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
+
 import { LIMITS } from '../../base/limits.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
+import { createSeed, type RestoredClusterInitialData } from '../../store/node/recovery/seed.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createMachineFolders } from '../cluster/files/machine-folders.ts';
 import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
-import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
+import { writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/node-flags.ts';
 import { describeMachineFolders } from '../manage/init.ts';
@@ -18,10 +19,13 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { staleNotes } from './backup.ts';
 import { loadBackupFile } from './backup-file.ts';
+import { isLive, restoreOverNetwork } from './live.ts';
+import { describeRestored, restoredJson } from './wording.ts';
 
 const DEFAULT_NODES = 5;
 
 export async function runRestoreCommand(invocation: CliCommandInvocation<'restore'>): Promise<number> {
+  if (isLive(invocation)) return restoreOverNetwork(invocation);
   const { for: platform, hostName, node, out } = invocation.flags;
   if (node.length === 0 && (platform !== null || hostName.length > 0))
     throw new UsageError('--for and --host-name need a --node for each machine');
@@ -101,21 +105,11 @@ async function load(
 }
 
 function describe({ description, seed, settings }: LoadedBackup, cluster: string): readonly string[] {
-  const { keys, keysHash, revision, time } = description;
-  const what = `${formatCountWithNoun(keys, 'key')} (backup taken at ${new Date(time).toISOString()})`;
   return [
-    `restored ${what} to ${cluster}, hash ${keysHash}`,
-    `  revision:  ${seed.machine.revision} (was ${revision}), so that watches do not mix the two clusters`,
+    ...describeRestored(description, seed.machine.revision, cluster),
     ...(settings.quotaBytes === undefined ? [] : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
     ...staleNotes(description).map((note) => `  backup:    ${note}`),
   ];
 }
 
-const toJson = ({ description, seed }: LoadedBackup): object => ({
-  keys: description.keys,
-  time: new Date(description.time).toISOString(),
-  revision: seed.machine.revision,
-  backupRevision: description.revision,
-  hash: description.keysHash,
-  ...(description.mayBeStale && { mayBeStale: true }),
-});
+const toJson = ({ description, seed }: LoadedBackup): object => restoredJson(description, seed.machine.revision);

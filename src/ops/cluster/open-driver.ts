@@ -28,7 +28,7 @@ import { localFaults } from './faults/local-faults.ts';
 import { storeNodeAccess } from './faults/node-access.ts';
 import { findCluster } from './files/find-cluster.ts';
 import { rememberLife } from './files/life-file.ts';
-import type { ClusterAccess } from './files/node-folder.ts';
+import type { ClusterAccess, NodeFolderAccess } from './files/node-folder.ts';
 import { operatorFolderPaths, readConnectionConfig } from './files/operator-folder.ts';
 import { readTokenFile } from './files/token-file.ts';
 import { loadClientOptions } from './local-client.ts';
@@ -92,23 +92,26 @@ export async function connectByFolder(
   dir: string,
   { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
 ): Promise<NativeDriver> {
-  if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json'))) {
-    const { readNodeFolderAccess } = await import('./files/node-folder.ts');
-    const { cluster, ...access } = await readNodeFolderAccess(dir);
-    return connect(access, { ...options, ifSilent: mayBeSilent ? cluster : undefined });
-  }
+  const { cluster, ...access } = await readFolderAccess(dir);
+  const files = access.ownNode === undefined ? operatorFilesOf(dir) : {};
+  return connect(access, { ...options, ...files, ifSilent: mayBeSilent ? cluster : undefined });
+}
+
+const operatorFilesOf = (dir: string): ConnectByUrlsOptions => ({
+  caFile: operatorFolderPaths.authority(dir),
+  adminTokenFile: operatorFolderPaths.token(dir, 'admin'),
+  operatorDir: dir,
+});
+
+export async function readFolderAccess(dir: string): Promise<NodeFolderAccess> {
+  if (!existsSync(operatorFolderPaths.access(dir)) && existsSync(join(dir, 'node.json')))
+    return (await import('./files/node-folder.ts')).readNodeFolderAccess(dir);
   const { clusterName, members } = await readConnectionConfig(dir);
-  return connectByUrls(
-    members.map(({ url }) => url),
-    operatorFolderPaths.token(dir, 'client'),
-    {
-      ...options,
-      caFile: operatorFolderPaths.authority(dir),
-      adminTokenFile: operatorFolderPaths.token(dir, 'admin'),
-      operatorDir: dir,
-      ifSilent: mayBeSilent ? { name: clusterName, nodes: members.map(({ id, url }) => ({ id: asNodeId(id), url })) } : undefined,
-    },
-  );
+  const urls = members.map(({ url }) => url);
+  return {
+    ...(await readUrlAccess(urls, operatorFolderPaths.token(dir, 'client'), operatorFilesOf(dir))),
+    cluster: { name: clusterName, nodes: members.map(({ id, url }) => ({ id: asNodeId(id), url })) },
+  };
 }
 
 /**
@@ -120,11 +123,19 @@ export async function connectByUrls(
   tokenFile: string,
   options: ConnectByUrlsOptions = {},
 ): Promise<NativeDriver> {
+  return connect(await readUrlAccess(urls, tokenFile, options), options);
+}
+
+export async function readUrlAccess(
+  urls: readonly string[],
+  tokenFile: string,
+  options: ConnectByUrlsOptions,
+): Promise<ClusterAccess> {
   const token = readTokenFile(tokenFile);
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
   const deployment = options.operatorDir === undefined ? undefined : await findDeployment(options.operatorDir);
-  return connect({ urls, token, adminToken, ca, dial: dialNode, deployment }, options);
+  return { urls, token, adminToken, ca, dial: dialNode, deployment };
 }
 
 /** It only shapes the remedies, so a damaged file must not stop a command. */
@@ -152,7 +163,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const expectedLife =
     operatorDir === undefined || clusterId === undefined
       ? undefined
-      : await rememberLife(operatorDir, clusterId, lives, nodes.length);
+      : await rememberLife(operatorDir, clusterId, lives, nodes.length, first?.configuredId);
   let driver: NativeDriver | undefined;
   const routes = new MemberRoutes({
     dial: direct,
@@ -199,6 +210,12 @@ function describeFailures(failures: readonly { readonly url: string; readonly re
 function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | undefined): string | undefined {
   const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
   if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
+  const stale = found.filter(({ clusterId }) => found.some(({ configuredId }) => configuredId === clusterId)).map(({ id }) => id);
+  if (stale.length > 0)
+    throw new ClusterError(
+      `Nothing was done. ${mix}\nThe cluster was restored or recovered without the data of ${stale.join(', ')}. If that command was ` +
+        'interrupted, repeat it. Otherwise stop each such node, or restart it with an empty data folder.',
+    );
   const next =
     operatorDir === undefined
       ? 'give only the URLs of the right one.'
@@ -211,6 +228,7 @@ interface NodeIdentity {
   readonly url: string;
   readonly cluster: string;
   readonly clusterId: string | undefined;
+  readonly configuredId: string | undefined;
   readonly life: string | undefined;
   readonly limitedToken: NamedRules | undefined;
   /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
@@ -243,15 +261,16 @@ async function identify(
     const connection = await dial({ ...to, onNotification: () => {}, onClose: () => {} });
     try {
       const status = parseRpcResult('node.status', await connection.request('node.status', {}, to.timeoutMs));
-      const { members, limitedToken } = await connection
+      const { configuredId, members, limitedToken } = await connection
         .request('cluster.members', {}, to.timeoutMs)
         .then((answer) => parseRpcResult('cluster.members', answer))
-        .catch(() => ({ members: [], limitedToken: undefined }));
+        .catch(() => ({ configuredId: undefined, members: [], limitedToken: undefined }));
       return {
         id: status.id,
         url: to.url,
         cluster: status.cluster,
         clusterId: connection.clusterId,
+        configuredId,
         life: status.life,
         members,
         limitedToken,

@@ -191,6 +191,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly surfaces: readonly CommandSurface[];
   /** `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one selected with `--url`. */
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
+  /** The switch with which a `local` command works on any cluster. */
+  readonly remoteFlag?: string;
   /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
   readonly needs: DriverCapability | null;

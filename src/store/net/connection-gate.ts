@@ -13,6 +13,7 @@ import {
   type HandshakeRequest,
   PEER_HANDSHAKE_HEADERS,
   type PeerRoute,
+  SUCCESSOR_HEADER,
 } from './handshake-authenticator.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER, LIMIT_HEADER, SERVER_FEATURE_HEADERS } from './rpc/connection-features.ts';
@@ -29,6 +30,8 @@ export interface ConnectionGateOptions extends HandshakeAuthConfig {
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
   readonly onPeerMembers?: (peer: NodeId, list: VoterList | null) => void;
+  /** Called with the SUCCESSOR_HEADER of a peer with another cluster id. Returns the headers of its refusal. */
+  readonly onOtherCluster?: (successor: unknown) => Headers;
   /** Judges the disk of an authenticated member. Returns null to admit it. */
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
 }
@@ -83,7 +86,13 @@ export class ConnectionGate {
     if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     if (!verdict.ok) {
       this.#noteRefusal(request, verdict);
-      return { ok: false, status: verdict.status, hint: verdict.hint, headers: this.#refusalHeaders(verdict) };
+      const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers[SUCCESSOR_HEADER]);
+      return {
+        ok: false,
+        status: verdict.status,
+        hint: verdict.hint,
+        headers: { ...this.#refusalHeaders(verdict), ...ownCluster },
+      };
     }
     if (isClosing) return { ok: false, status: 503, hint: 'the node is shutting down', headers: { 'Retry-After': '1' } };
     const { identity } = verdict;

@@ -57,6 +57,9 @@ export const PEER_HANDSHAKE_HEADERS = {
 /** A follower sends its peer token in this header of the connection on which it forwards calls. That connection is never refused. */
 export const FORWARDER_HEADER = 'x-raftkv-forwarder';
 
+/** In a peer's handshake and in its refusal: the restored or recovered cluster in which the sender runs. */
+export const SUCCESSOR_HEADER = 'x-raftkv-successor';
+
 export interface PeerReportedMembers {
   readonly peer: NodeId;
   readonly list: VoterList | null;
@@ -70,7 +73,14 @@ export interface HandshakeRequest extends Pick<IncomingMessage, 'headers' | 'met
 export type HandshakeAuthResult =
   | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly reported?: PeerReportedMembers }
   /** `hint` explains the refusal, but never tells an unauthenticated caller which value would be accepted. */
-  | { readonly ok: false; readonly status: number; readonly hint: string; readonly reported?: PeerReportedMembers };
+  | {
+      readonly ok: false;
+      readonly status: number;
+      readonly hint: string;
+      readonly reported?: PeerReportedMembers;
+      /** The caller is an authenticated peer with another cluster id. */
+      readonly isOtherCluster?: boolean;
+    };
 
 export interface HandshakeAuthConfig {
   readonly self: NodeId;
@@ -192,13 +202,14 @@ export class HandshakeAuthenticator {
   #checkPeer({ headers, socket }: HandshakeRequest): HandshakeAuthResult {
     const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
-    if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId) return refuse(403, 'a peer of another cluster');
+    const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
+    const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
+    if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId)
+      return { ...refuse(403, 'a peer of another cluster'), isOtherCluster: flaw === null };
     if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'the connection is meant for a different node');
     if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
       return refuse(403, 'leaseReads must be the same at all members');
-    const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'invalid peer name');
-    const flaw = peerCertificates ? findCertificateFlaw(name, socket as TLSSocket) : null;
     if (flaw !== null) return refuse(403, `no certificate of that member: ${flaw}`);
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };

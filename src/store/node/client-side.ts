@@ -139,6 +139,7 @@ export class ClientSide {
 
   #createHandlers(): ReadonlyMap<string, RpcHandler> {
     const { loaded, limits, metrics, host, trace } = this.#context;
+    const { record } = this.#context.hooks;
     const { hostNames } = loaded.config;
     const credentials = (): NodeCredentials['fingerprints'] => this.#context.credentials.fingerprints;
     const { pollMs } = limits.connections;
@@ -157,6 +158,8 @@ export class ClientSide {
         listClients,
         pollMs,
         trace,
+        recovery: this.#peerSide.recovery.handlers,
+        configuredId: record.successor && record.configuredId,
         trustDisk: () => this.#peerSide.guard.trust(),
       }),
     );

@@ -8,6 +8,7 @@ import type { HealthMonitor } from './health/health-monitor.ts';
 import type { NodeHost, ProcessMonitor } from './host.ts';
 import type { NodeLogger } from './log/node-log.ts';
 import { type ClientLimits, createClientLimits } from './process/capacity.ts';
+import type { RecoveryRecord } from './recovery/record.ts';
 import { LazyMetrics } from './report/lazy-metrics.ts';
 import { TracePublisher } from './trace/trace-publisher.ts';
 
@@ -32,7 +33,10 @@ export interface NodeStartOptions extends NodeStartConfirmations {
 }
 
 export interface PartsOptions extends NodeStartOptions, Pick<MemberStatus, 'outdatedDisk'> {
+  readonly record: RecoveryRecord;
   readonly onRefill: () => void;
+  /** Called when the node must start again in a restored or recovered cluster. */
+  readonly onSwitch: () => void;
 }
 
 /** What the side of peers and the side of clients both use. It exists before either. */

@@ -147,6 +147,7 @@ export class NodeParts {
 
   async stop(whileLocked?: (folder: ClaimedFolder) => Promise<void>): Promise<void> {
     const { credentials, trace, health, opened } = this.#context;
+    const recoveryStopped = this.#peerSide.recovery.stop();
     this.#peerSide.stop();
     credentials.stop();
     this.#publisher.stop();
@@ -155,7 +156,7 @@ export class NodeParts {
     health?.stop();
     this.#clientSide.stop();
     this.#peerSide.peers.close();
-    await Promise.all([this.#server?.close(), this.#clientSide.etcd?.close()]);
+    await Promise.all([recoveryStopped, this.#server?.close(), this.#clientSide.etcd?.close()]);
     await this.#peerSide.membership.close();
     await closeNodeStorage(opened, whileLocked);
   }

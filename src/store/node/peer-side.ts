@@ -29,6 +29,7 @@ import { AddressKeeper } from './peers/address-keeper.ts';
 import { PeerMembership } from './peers/peer-membership.ts';
 import { createRaftTransport } from './peers/raft-transport.ts';
 import { createGrowthGuard } from './process/capacity.ts';
+import { NodeRecovery } from './recovery/node-recovery.ts';
 import { ReplicaReporter } from './report/replica-reporter.ts';
 
 /** The length of the random number that identifies one start of the node. */
@@ -46,7 +47,10 @@ interface PeerSideCallbacks {
 }
 
 type PeerServerOptions = ReturnType<PeerMembership['serverOptions']> &
-  Pick<Parameters<NodeHost['listen']>[0], 'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'leases' | 'memberUrl'>;
+  Pick<
+    Parameters<NodeHost['listen']>[0],
+    'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'onOtherCluster' | 'leases' | 'memberUrl'
+  >;
 
 /**
  * The half of a node that makes it a member: the replica, its links to the peers, and the guard of its disk. It knows nothing of
@@ -55,6 +59,7 @@ type PeerServerOptions = ReturnType<PeerMembership['serverOptions']> &
 export class PeerSide {
   readonly replica: Replica;
   readonly guard: DiskGuard;
+  readonly recovery: NodeRecovery;
   readonly peers: PeerTransport;
   readonly faultyTransport: FaultyTransport;
   readonly membership: PeerMembership;
@@ -92,6 +97,18 @@ export class PeerSide {
     this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.replica });
     this.membership = new PeerMembership(host, loaded, this.peers, log);
     this.growth = createGrowthGuard(config, memory, log, clock);
+    this.recovery = new NodeRecovery({
+      host,
+      loaded,
+      log,
+      disk: opened.faults.disk,
+      record: hooks.record,
+      replica: () => this.replica,
+      growth: this.growth,
+      life: () => this.guard.life.savedId,
+      onSwitch: hooks.onSwitch,
+      onFatal: hooks.onFatal,
+    });
     this.replica = this.#createReplica(random, recovered);
     this.#addresses = new AddressKeeper(this.replica, opened.faults.clock);
   }
@@ -104,6 +121,10 @@ export class PeerSide {
       memberList: () => this.replica.memberList,
       decidesAlone: () => this.replica.peerView.decidesAlone,
       onPeerMembers: (peer, list) => this.replica.onPeerMembers(peer, list),
+      onOtherCluster: (successor) => {
+        this.recovery.onSuccessor(successor);
+        return this.recovery.headers();
+      },
       judgeDisk: (peer, route) => this.guard.judge(peer, route),
       leases: config.leaseReads === true,
       memberUrl: (member) => this.#memberUrl(member),
@@ -159,6 +180,7 @@ export class PeerSide {
       isFirstStart: this.#isFirstStart,
       lastIndex: offset.index + entries.length,
       replica: () => this.replica,
+      recovery: () => this.recovery,
       transport: () => this.peers,
       onChange: this.#callbacks.onChange,
       onRefill: hooks.onRefill,
@@ -280,7 +302,7 @@ export class PeerSide {
       },
       onSnapshotError: (error) => this.reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.reporter.onHistoryLost(error),
-      halted: opened.ownDisk.halt,
+      halted: opened.ownDisk.halt ?? (this.#context.hooks.record.departure && { cause: 'left-cluster' }),
       onCommit: () => this.guard.committed(),
       onHalt: (halt) => this.guard.halted(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),

@@ -1,6 +1,6 @@
-/** Starts one node: opens its disk, then its other parts. Starts it again with an empty disk if its data are outdated. */
+/** Starts one node: opens its disk, then its other parts. Starts it again if its data are outdated, or its cluster is replaced. */
 
-import type { NodeId } from '../../base/brand.ts';
+import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
 import type { CredentialTarget } from './config/credential-watch.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';
@@ -14,6 +14,8 @@ import { createQuietLogger } from './log/quiet-log.ts';
 import type { NodeStartOptions, PartsOptions } from './node-context.ts';
 import { NodeParts } from './node-parts.ts';
 import { createRealHost } from './process/real-host.ts';
+import { readRecoveryRecord, withRecoveredId } from './recovery/record.ts';
+import { finishSwitch } from './recovery/switch-data.ts';
 
 export interface RunningNode extends CredentialTarget {
   readonly id: NodeId;
@@ -41,57 +43,64 @@ export function startNodeInThisProcess(
 export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
   let config = loaded;
   let isStopping = false;
-  let refilled: Promise<void> = Promise.resolve();
-  /** Moves outdated data aside, and starts again as a node with an empty disk, which the leader fills. */
-  const refill = async (): Promise<void> => {
-    await started;
+  /** Null while the node starts again, so that its old state can be freed before the new one is loaded. */
+  let node: NodeParts | null = null;
+  /** With `isOutdated`, the data are moved aside first, and the leader fills the empty disk. */
+  const restart = async (isOutdated: boolean): Promise<void> => {
     if (isStopping) return;
     let keptIn = '';
-    await node.stop(async (folder) => {
-      keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
+    await node?.stop(async (folder) => {
+      if (isOutdated) keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
     });
-    node = await startParts(host, config, {
-      ...hooks,
-      acceptLoss: false,
-      isNewCluster: false,
-      onRefill,
-      outdatedDisk: { keptIn },
-    });
+    node = null;
+    await start({ acceptLoss: false, isNewCluster: false, ...(isOutdated && { outdatedDisk: { keptIn } }) });
   };
-  const onRefill = (): void => {
-    refilled = refilled.then(refill).catch((error) => hooks.onFatal(toError(error)));
+  let port = 0;
+  const start = async (changes: Partial<PartsOptions>): Promise<void> => {
+    let isRequested = false;
+    const request = (isOutdated: boolean) => (): void => {
+      if (!isRequested) started = started.then(() => restart(isOutdated)).catch((error) => hooks.onFatal(toError(error)));
+      isRequested = true;
+    };
+    const used = config;
+    node = await startParts(host, used, { ...hooks, ...changes, onRefill: request(true), onSwitch: request(false) });
+    port = node.port;
+    if (config !== used) node.replaceCredentials(config);
   };
-  const started = startParts(host, loaded, { ...hooks, onRefill });
-  let node = await started;
+  let started = start({});
+  await started;
   return {
-    id: node.id,
+    id: asNodeId(loaded.config.id),
     get port() {
-      return node.port;
+      return port;
     },
     replaceCredentials: (next) => {
-      node.replaceCredentials(next);
+      node?.replaceCredentials(next);
       const { accessTokens, tokens, tls, etcdTls } = next;
       config = { ...loaded, accessTokens, tokens, tls, ...(etcdTls !== undefined && { etcdTls }) };
     },
-    readFaultPlan: () => node.readFaultPlan(),
-    noteReloadFailure: (error) => node.noteReloadFailure(error),
+    readFaultPlan: () => node?.readFaultPlan(),
+    noteReloadFailure: (error) => node?.noteReloadFailure(error),
     drain: async () => {
       isStopping = true;
-      await refilled;
-      await node.drain();
+      await started;
+      await node?.drain();
     },
     stop: async () => {
       isStopping = true;
-      await refilled;
-      await node.stop();
+      await started;
+      await node?.stop();
     },
   };
 }
 
-async function startParts(host: NodeHost, loaded: LoadedNodeConfig, hooks: PartsOptions): Promise<NodeParts> {
+async function startParts(host: NodeHost, given: LoadedNodeConfig, hooks: Omit<PartsOptions, 'record'>): Promise<NodeParts> {
   const startedAt = host.clock.now();
-  const quiet = createQuietLogger(host.createLogger(loaded.config.id), () => host.clock.now(), loaded.config.logLevel);
+  const quiet = createQuietLogger(host.createLogger(given.config.id), () => host.clock.now(), given.config.logLevel);
   const log = hooks.observeLog?.(quiet) ?? quiet;
+  const stored = readRecoveryRecord(host.files, given);
+  const record = stored.steps === undefined ? stored : await finishSwitch(host, given, log);
+  const loaded = withRecoveredId(given, record);
   for (const warning of loaded.warnings ?? []) log('warn', warning);
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
@@ -104,7 +113,7 @@ async function startParts(host: NodeHost, loaded: LoadedNodeConfig, hooks: Parts
       refuseNewClusterWithData(loaded, recovered);
       writeFirstStartMark(opened.faults.disk, loaded.dataDir, log);
     }
-    node = new NodeParts(host, loaded, { opened, recovered, memory }, log, hooks, startedAt);
+    node = new NodeParts(host, loaded, { opened, recovered, memory }, log, { ...hooks, record }, startedAt);
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
     for (const file of recovered.damagedSnapshots ?? []) log('warn', 'a damaged snapshot was moved to quarantine', { file });

@@ -1,7 +1,14 @@
 /** Why a node has stopped taking part in its cluster although its process runs (docs/decisions/0017-one-disk.md). */
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 
-export const HALT_CAUSES = ['files-removed', 'files-replaced', 'older-disk', 'second-copy', 'log-conflict'] as const;
+export const HALT_CAUSES = [
+  'files-removed',
+  'files-replaced',
+  'older-disk',
+  'second-copy',
+  'log-conflict',
+  'left-cluster',
+] as const;
 
 export interface Halt {
   readonly cause: (typeof HALT_CAUSES)[number];
@@ -38,6 +45,11 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
       return (
         `${id} does not serve: ${peer} refused this copy because another ${id} was running${elsewhere}. Stop this copy and delete ` +
         `its folder. If this is the one to keep, stop the other instead: this copy then continues, or refills itself.`
+      );
+    case 'left-cluster':
+      return (
+        `${id} does not serve: it has left its cluster for a restore or a recovery, and waits for the new one. Its data are intact. ` +
+        'If that command was interrupted, repeat it, or continue with the present data: raftkv-tui recover --live'
       );
     case 'log-conflict':
       return (

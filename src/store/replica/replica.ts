@@ -433,7 +433,7 @@ export class Replica {
     return findNotServing({ id, halt: this.#halted, suspension, divergence: states.divergence, isStopping: this.#stopped });
   }
 
-  get log(): Pick<RaftCore, 'compactedIndex' | 'commitIndex' | 'lastIndex' | 'termAt' | 'entries'> {
+  get log(): Pick<RaftCore, 'configuration' | 'compactedIndex' | 'commitIndex' | 'lastIndex' | 'termAt' | 'entries'> {
     return this.#core;
   }
 
@@ -447,6 +447,14 @@ export class Replica {
     this.#withdraw(halt);
     this.#options.onHalt?.(halt);
     this.#turns.schedule();
+  }
+
+  /** For a recovery: makes a halted replica apply its uncommitted entries too. Returns the state once it has; null before. */
+  applyWholeLog(): KvMachine | null {
+    assert(this.#halted !== null, 'only a halted replica applies uncommitted entries');
+    this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll: true });
+    this.#turns.schedule();
+    return this.appliedIndex === this.#core.lastIndex ? this.#state.machine : null;
   }
 
   #withdraw(halt: Halt): void {

@@ -13,6 +13,7 @@ export const FORMAT_FILE = 'format.json';
 const STORED_FORMAT = 6;
 const BATCH_FORMAT = 5;
 export const ANY_KEYS_FORMAT = 6;
+export const RECOVERY_FORMAT = 6;
 const MARKS = [{ format: BATCH_FORMAT }, { format: ANY_KEYS_FORMAT, release: '0.6.0' }];
 
 export function encodeFormatMark(format: number): Buffer {

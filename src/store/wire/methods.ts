@@ -41,6 +41,7 @@ import { HOLD_METHOD_SPECS } from './hold-methods.ts';
 import { method } from './lazy-method.ts';
 import { LEASE_METHOD_SPECS } from './lease-methods.ts';
 import { RAFT_METHOD_SPECS } from './raft-methods.ts';
+import { RECOVERY_METHOD_SPECS } from './recovery-methods.ts';
 import {
   lifeSchema,
   memberStatusSchema,
@@ -375,7 +376,8 @@ export const RPC_METHODS = {
     result: () =>
       z.object({
         self: nodeIdSchema,
-        clusterId: z.string().optional().describe('The cluster id from node.json. Absent in release 0.1.0.'),
+        clusterId: z.string().optional().describe('The id of the cluster. Absent in release 0.1.0.'),
+        configuredId: z.string().optional().describe('The id in node.json, if a restore or a recovery has replaced it.'),
         members: z.array(
           z.object({
             id: nodeIdSchema,
@@ -481,6 +483,7 @@ export const RPC_METHODS = {
     summary: 'Changes of keys, in the order of their revisions: sent to watchers.',
     errors: [],
   }),
+  ...RECOVERY_METHOD_SPECS,
   ...TRACE_METHOD_SPECS,
   ...RAFT_METHOD_SPECS,
 } satisfies Record<string, RpcMethodSpec>;

@@ -4,10 +4,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { connectByUrls } from '../../../src/ops/cluster/open-driver.ts';
-import { createSeed, writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
+import { writeInitialNodeData } from '../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { readFeatures } from '../../../src/store/node/data/features-file.ts';
 import { realFiles } from '../../../src/store/node/data/file-reader.ts';
+import { createSeed } from '../../../src/store/node/recovery/seed.ts';
 import {
   add,
   CLUSTER,

@@ -10,21 +10,26 @@ const FILE_BYTES = 1_024;
 
 /**
  * Returns the life that the folder knows for this cluster id, which `recover` changes. If it knows none, it takes the one that a
- * majority of the members report.
+ * majority of the members report. `configuredId` is the id in node.json of a cluster that has another one. Nodes fall back to it
+ * when they all lose their volumes, so the folder expects the same life under that id.
  */
 export async function rememberLife(
   dir: string,
   clusterId: string,
   reported: readonly (string | undefined)[],
   memberCount: number,
+  configuredId?: string,
 ): Promise<string | undefined> {
   const path = operatorFolderPaths.life(dir);
   const text = await readPrivateFile(path, FILE_BYTES).catch(() => null);
-  const known = parseJsonFileTextOrNull(z.object({ clusterId: z.string(), life: lifeSchema }), text ?? '');
-  if (known?.clusterId === clusterId) return known.life;
+  const known = parseJsonFileTextOrNull(
+    z.object({ clusterId: z.string(), configuredId: z.string().optional(), life: lifeSchema }),
+    text ?? '',
+  );
+  if (known?.clusterId === clusterId || known?.configuredId === clusterId) return known.life;
   const life = reported.find((one) => reported.filter((other) => other === one).length >= majority(memberCount));
   // Commands also work from a folder that they cannot write to.
   if (life !== undefined)
-    await replacePrivateFile(path, `${JSON.stringify({ clusterId, life })}\n`, { durable: true }).catch(() => {});
+    await replacePrivateFile(path, `${JSON.stringify({ clusterId, configuredId, life })}\n`, { durable: true }).catch(() => {});
   return life;
 }

@@ -36,6 +36,8 @@ export interface LiveAccess {
 interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
   readonly url: string;
   readonly status: MemberStatus;
+  /** The id that node.json keeps after a restore or a recovery over the network. */
+  readonly configuredId?: string | undefined;
 }
 
 /**
@@ -57,7 +59,7 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
   const statuses = responses.map(({ status }) => status);
-  return { access: { ...access, clusterId: leader.clusterId, members: leader.members }, statuses };
+  return { access: { ...access, clusterId: leader.configuredId ?? leader.clusterId, members: leader.members }, statuses };
 }
 
 export function explainNoLeader(responses: readonly Pick<NodeResponse, 'members' | 'status'>[]): string {
@@ -108,7 +110,13 @@ async function queryNode(dir: string, url: string, access: ConnectionConfig): Pr
     const listed = parseRpcResult('cluster.members', await connection.request('cluster.members', {}, REQUEST_MS));
     // Release 0.1.0 reports no cluster id, and its members never change.
     const { clusterId, members } = listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
-    return { url, status, clusterId, members: members.map((member) => ({ id: member.id, url: member.url })) };
+    return {
+      url,
+      status,
+      clusterId,
+      configuredId: listed.configuredId,
+      members: members.map((member) => ({ id: member.id, url: member.url })),
+    };
   } finally {
     connection.close();
   }

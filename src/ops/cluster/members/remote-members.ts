@@ -148,7 +148,10 @@ async function findApplyCommands(dir: string | null, machine: MachineAddress): P
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
 async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): Promise<Members[number]> {
   const answered = new AbortController();
-  const query = async ({ id, url }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string }> => ({
+  const query = async ({
+    id,
+    url,
+  }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string; configuredId?: string }> => ({
     ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: REQUEST_MS, signal: answered.signal })),
     id,
     url,
@@ -158,13 +161,14 @@ async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): 
     id,
     url,
     clusterId = access.clusterId,
+    configuredId = clusterId,
   } = await Promise.any(nodes().map(query)).catch(() => {
     throw new ClusterError('No node answers, so nothing was changed. See status.');
   });
   answered.abort();
   // After `recover`, a node of the folder answers with a new id.
   const isRecovered = nodes().some((node) => access.members.some((member) => member.id === node.id && member.url === node.url));
-  if (clusterId === access.clusterId || isRecovered) return { id, url };
+  if (configuredId === access.clusterId || isRecovered) return { id, url };
   throw new ClusterError(`${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`);
 }
 

@@ -12,6 +12,7 @@ import { NodeConfig } from '../../../store/node/config/config.ts';
 import { expandVariables } from '../../../store/node/config/config-variables.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
+import { createSeed, type RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
@@ -27,7 +28,7 @@ import {
   returnLockFiles,
   writeJournal,
 } from './replace-data.ts';
-import { createSeed, type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
+import { writeInitialNodeData } from './seed-data.ts';
 import { type ClusterRecoveryPlan, planRecovery, replayWholeLog } from './survivors.ts';
 
 /** The plan of a recovery. It is stored until the recovery is complete. */

@@ -5,13 +5,14 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
+import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
 import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createPrivateFile, fsyncDir } from '../files/private-files.ts';
 import { createClusterFolder, removeCluster, type StartClusterOptions } from '../launch/lifecycle.ts';
-import { type RestoredClusterInitialData, writeInitialNodeData } from './seed-data.ts';
+import { writeInitialNodeData } from './seed-data.ts';
 
 export interface RestoreClusterOptions
   extends ClusterSelector,

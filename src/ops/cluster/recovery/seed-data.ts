@@ -1,43 +1,9 @@
 /** Writes the initial data of a cluster's nodes: each node gets the same snapshot, and a log that starts after it. */
 
-import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime, type WallClockTime } from '../../../base/brand.ts';
-import { LIMITS } from '../../../base/limits.ts';
-import { KvMachine } from '../../../store/kv/machine.ts';
-import { createSnapshotChunkSource } from '../../../store/kv/snapshot.ts';
+import { asNodeId } from '../../../base/brand.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
-import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../../store/raft/stored-state.ts';
-import { RESTORE_TERM } from '../../../store/replica/origin.ts';
-import type { ErrorFirstResultCallback, RaftLogStore } from '../../../store/replica/ports.ts';
+import { type RestoredClusterInitialData, writeSeed } from '../../../store/node/recovery/seed.ts';
 import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../store/storage/open-log-store.ts';
-import { firstNumber } from './first-number.ts';
-
-export interface RestoredClusterInitialData {
-  readonly machine: KvMachine;
-  /** Last log entry that the initial state covers; the new cluster's log continues after it. */
-  readonly last: LogEntryId;
-  readonly time: WallClockTime;
-}
-
-export interface SeedSource {
-  readonly machine: KvMachine;
-  /** Its last known log index, and the time of that state in milliseconds since 1970. */
-  readonly index: number;
-  readonly time: number;
-  /** For `recover`: the highest term that any disk knows. Without it, the nodes pass the guard of empty disks. */
-  readonly term?: number;
-}
-
-/** Creates the initial state of a new cluster, whose indexes and revisions begin above all those of former ones. */
-export function createSeed({ machine, index, time, term }: SeedSource, now: number): RestoredClusterInitialData {
-  const known = [...machine.leases.keys()].reduce((max, id) => Math.max(max, id), Math.max(index, machine.revision));
-  const first = firstNumber(known, time, now);
-  return {
-    machine: new KvMachine({ ...machine.parts(), revision: asRevision(first) }),
-    last: { index: asLogIndex(first), term: term === undefined ? RESTORE_TERM : asTerm(term + 1) },
-    time: asWallClockTime(now),
-  };
-}
 
 export interface InitialDataTargetNode {
   readonly id: string;
@@ -49,40 +15,13 @@ export async function writeInitialNodeData(
   node: InitialDataTargetNode,
   clusterId: string,
   voters: readonly string[],
-  { machine, last, time }: RestoredClusterInitialData,
+  seed: RestoredClusterInitialData,
 ): Promise<void> {
   const lock = await acquireDataDirLock(node.dataDir);
   try {
-    const { store, snapshots, recovered } = await open(node, clusterId);
-    try {
-      const isNew = recovered.hardState.term === 0 && recovered.entries.length === 0 && recovered.snapshot === null;
-      if (!isNew) throw new Error(`${node.dataDir} already has data`);
-      const hardState = { term: last.term, votedFor: null, repairFrom: null };
-      await append(store, { hardState, entries: [], commit: asLogIndex(0) });
-      const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };
-      const head: SnapshotMetadata = { last, time, configuration };
-      using cut = createSnapshotChunkSource(machine, LIMITS.snapshotChunkBytes);
-      const snapshot = await toPromise<StoredSnapshot | null>((done) => snapshots.write(head, cut, done));
-      if (snapshot === null) throw new Error(`the snapshot in ${node.dataDir} was not written`);
-      await append(store, { hardState: null, reset: snapshot, entries: [], commit: last.index });
-    } finally {
-      await new Promise<void>((resolve) => store.close(() => resolve()));
-    }
+    const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };
+    await writeSeed({ disk: nodeFsDisk, dir: node.dataDir, clusterId, nodeId: asNodeId(node.id) }, { configuration }, seed);
   } finally {
     await lock.release();
   }
-}
-
-function open({ id, dataDir }: InitialDataTargetNode, clusterId: string): Promise<OpenedRaftLogStore> {
-  return toPromise((done) => openRaftLogStore({ disk: nodeFsDisk, dir: dataDir, clusterId, nodeId: asNodeId(id) }, done));
-}
-
-function append(store: RaftLogStore, batch: Parameters<RaftLogStore['append']>[0]): Promise<void> {
-  return new Promise((resolve, reject) => store.append(batch, (error) => (error === null ? resolve() : reject(error))));
-}
-
-function toPromise<T>(run: (done: ErrorFirstResultCallback<T>) => unknown): Promise<T> {
-  return new Promise((resolve, reject) => {
-    run((...[error, value]) => (error === null ? resolve(value) : reject(error)));
-  });
 }

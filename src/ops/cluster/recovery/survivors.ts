@@ -43,7 +43,7 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
     // The surviving disks are inspected one after the other, since each inspection may need as much memory as a node.
     const { remains, found } = await inspectNode(id, dir);
     nodes.push(remains);
-    if (found !== null && remains.state !== 'empty' && (best === null || hasMore(found, best))) best = found;
+    if (found !== null && remains.state !== 'empty' && (best === null || hasMore(logOf(found), logOf(best)))) best = found;
   }
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
@@ -79,8 +79,22 @@ async function inspectNode(
   }
 }
 
+export interface ComparedLog {
+  readonly last: LogEntryId;
+  readonly commitIndex: LogIndex;
+  readonly compactedIndex: number;
+  termAt(index: LogIndex): Term | null;
+}
+
+const logOf = (found: DataDirectoryInspection): ComparedLog => ({
+  last: found.last,
+  commitIndex: found.commitIndex,
+  compactedIndex: found.snapshot?.snapshot.last.index ?? 0,
+  termAt: (index) => termAt(found, index),
+});
+
 /** Compares the entries known to be committed first, then the last entries as in an election (Raft §5.4.1). */
-function hasMore(one: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
+export function hasMore(one: ComparedLog, other: ComparedLog): boolean {
   if (!holdsCommitted(one, other)) return false;
   if (!holdsCommitted(other, one)) return true;
   const [a, b] = [one.last, other.last];
@@ -88,12 +102,12 @@ function hasMore(one: DataDirectoryInspection, other: DataDirectoryInspection): 
 }
 
 /** Whether the surviving log `log` contains every entry that the node of `other` knows to be committed. */
-function holdsCommitted(log: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
+function holdsCommitted(log: ComparedLog, other: ComparedLog): boolean {
   const { commitIndex } = other;
   // The entry is contained if it is covered by the log's snapshot: everything in a snapshot is committed, and so the same on all
   // nodes.
-  if (commitIndex <= (log.snapshot?.snapshot.last.index ?? 0)) return true;
-  return log.last.index >= commitIndex && termAt(log, commitIndex) === termAt(other, commitIndex);
+  if (commitIndex <= log.compactedIndex) return true;
+  return log.last.index >= commitIndex && log.termAt(commitIndex) === other.termAt(commitIndex);
 }
 
 function termAt({ entries, last, offset }: DataDirectoryInspection, index: LogIndex): Term | null {

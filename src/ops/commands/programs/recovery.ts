@@ -5,6 +5,8 @@ import { flag } from '../flag.ts';
 import { HOST_NAME_FLAG, NODE_FLAGS } from '../node-flags.ts';
 import { param, program } from './define.ts';
 
+const DESTROYED_FLAG = flag.list('with --live: members that do not answer, and whose disks will never run again', 'nodes');
+
 export const RECOVERY_PROGRAMS = [
   program('backup', {
     cluster: 'any',
@@ -34,13 +36,16 @@ export const RECOVERY_PROGRAMS = [
   }),
   program('restore', {
     cluster: 'local',
+    remoteFlag: 'live',
     params: [
       param('<file>', 'a backup, or a snapshot from the data folder of a node; - reads standard input'),
       param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
     ],
     group: 'backup and recovery',
-    summary: 'Create a cluster from a backup, on this machine or as one folder per machine.',
+    summary: 'Create a cluster from a backup, on this machine, as one folder per machine, or in a running deployment.',
     flags: {
+      live: flag.switch('load the backup over the network into running nodes that have no keys; needs the admin token'),
+      destroyed: DESTROYED_FLAG,
       node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
       for: flag.choice('with --node: also write the files that run the nodes as services', ['systemd']),
@@ -51,16 +56,27 @@ export const RECOVERY_PROGRAMS = [
     examples: [
       'restore monday.backup 3 --cluster monday',
       'restore monday.backup --yes',
+      'restore monday.backup --live --cluster ./prod',
       'restore monday.backup --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
     ],
     effect: ({ flags }) => (flags.node.length > 0 ? 'reads' : 'irreversible'),
   }),
   program('recover', {
     cluster: 'local',
+    remoteFlag: 'live',
     params: [param('[node]', 'the folder of a single node, which becomes a cluster of its own (default: all of --cluster)')],
     group: 'backup and recovery',
     summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
-    examples: ['recover --cluster demo', 'recover /etc/raftkv', 'recover --cluster demo --yes'],
+    flags: {
+      live: flag.switch('recover running nodes over the network; needs the admin token'),
+      destroyed: DESTROYED_FLAG,
+    },
+    examples: [
+      'recover --cluster demo',
+      'recover /etc/raftkv',
+      'recover --live --cluster ./prod',
+      'recover --live --destroyed n1,n3 --cluster ./prod',
+    ],
     nodePath: ({ values }) => values.get('node') ?? null,
     effect: 'irreversible',
   }),

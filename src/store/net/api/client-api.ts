@@ -25,6 +25,7 @@ import { LeaderNotices } from './leader-notices.ts';
 import { createLeaseRpcHandlers, listLeaseAliases } from './lease-api.ts';
 import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
 import type { PaceRead } from './read-pacer.ts';
+import { NO_RECOVERY, type RecoveryHandlers } from './recovery-api.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
 import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
@@ -37,6 +38,9 @@ import { WatchRegistry } from './watch-registry.ts';
 export interface PublicHandlerOptions {
   readonly self: NodeId;
   readonly clusterId: string;
+  /** The id in node.json, if it is not `clusterId`. */
+  readonly configuredId?: string | undefined;
+  readonly recovery?: RecoveryHandlers;
   readonly service: NodeKvService;
   readonly admin: NodeAdminService;
   /** Null: the node neither forwards a call nor waits for a leader. */
@@ -112,6 +116,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
       return {};
     },
     ...memberMethods(options.admin),
+    ...(options.recovery ?? NO_RECOVERY),
     ...createTraceHandlers(options.trace),
   };
   return new Map(
@@ -285,6 +290,7 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
     'cluster.members': () => ({
       self,
       clusterId,
+      configuredId: options.configuredId,
       members: [...service.members()],
       pollMs: pollMs?.(),
     }),

@@ -110,10 +110,10 @@ const reportValidator = compiledWhenHot(reportSchema);
 
 const REPORT_START = '{"jsonrpc":"2.0","method":"peer.disk","params":';
 
-export const encodeDiskHeader = (value: DiskClaim | DiskRefusal): string =>
-  Buffer.from(JSON.stringify(value)).toString('base64url');
-export const decodeDiskClaim = (header: unknown): DiskClaim | null => parse(claimValidator(), textOf(header));
-export const decodeDiskRefusal = (header: unknown): DiskRefusal | null => parse(refusalSchema(), textOf(header));
+export const encodeDiskHeader = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
+export const decodeHeader = <T>(schema: z.ZodType<T>, header: unknown): T | null => parse(schema, textOf(header));
+export const decodeDiskClaim = (header: unknown): DiskClaim | null => decodeHeader(claimValidator(), header);
+export const decodeDiskRefusal = (header: unknown): DiskRefusal | null => decodeHeader(refusalSchema(), header);
 
 export const encodeDiskReport = (report: DiskReport): string => `${REPORT_START}${JSON.stringify(report)}}`;
 /** Returns null for any other frame. */

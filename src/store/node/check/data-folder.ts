@@ -1,9 +1,10 @@
 /** Checks a node's data folder without writing to it: its owner, whose data it holds, its file system and its room. */
+
 import { constants, type Stats } from 'node:fs';
 import { access, lstat, readdir, readFile, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
-import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { MIN_INODES } from '../../replica/health.ts';
@@ -14,8 +15,10 @@ import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-s
 import { StorageError } from '../../storage/storage-error.ts';
 import { parseLogSegmentNumber } from '../../storage/wal/segment.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
+import { realFiles } from '../data/file-reader.ts';
 import { RECOVERY_JOURNAL } from '../data/open-disk.ts';
 import { measureSpace } from '../health/disk-space.ts';
+import { type RecoveryRecord, readRecoveryRecord, withRecoveredId } from '../recovery/record.ts';
 
 /** Small files can still fail with a few blocks left. */
 const MIN_FREE_BYTES = 2 ** 20;
@@ -111,9 +114,19 @@ async function findOtherUser({ config, folder }: LoadedNodeConfig): Promise<numb
 const mayAllow = ({ mode, uid }: Stats, user: number, wanted: number): boolean =>
   ((uid === user ? mode >> 6 : (mode >> 3) | mode) & wanted) === wanted;
 
-async function checkContents({ config, dataDir }: LoadedNodeConfig): Promise<readonly StartProblem[]> {
+async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
+  const { dataDir } = loaded;
   if ((await statOf(join(dataDir, RECOVERY_JOURNAL))) !== null)
     return [problem('fatal', `raftkv-tui recover has not finished in ${dataDir}`, 'run the same command again')];
+  let record: RecoveryRecord;
+  try {
+    record = readRecoveryRecord(realFiles, loaded);
+  } catch (error) {
+    return [problem('fatal', errorMessageOf(error), 'give the node its own data folder, or an empty one')];
+  }
+  // The next start replaces the files that are here now.
+  if (record.steps !== undefined) return [];
+  const { config } = withRecoveredId(loaded, record);
   const owner = { clusterId: config.dataClusterId ?? config.clusterId, nodeId: asNodeId(config.id) };
   for (const name of [FORMAT_FILE, ...HARD_STATE_FILE_NAMES]) {
     const path = join(dataDir, name);

@@ -93,13 +93,13 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
 /** The verdict that the disk of a stopped node is out of date, if it has stored one. */
 export function readVerdict(files: FileReader, dataDir: string): Halt | undefined {
   try {
-    return ownDiskSchema().parse(decode(files.read(join(dataDir, DISK_FILE)))).outdated;
+    return ownDiskSchema().parse(decodeChecked(files.read(join(dataDir, DISK_FILE)))).outdated;
   } catch {
     return undefined;
   }
 }
 
-export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encode({ clusterId, ...own });
+export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encodeChecked({ clusterId, ...own });
 
 /** What a node compares the disks of its peers with. */
 export interface SeenDisks {
@@ -115,14 +115,14 @@ export function readPeerDisks(place: DataPlace, log: NodeLogger): SeenDisks {
 }
 
 export const encodePeerDisks = ({ clusterId }: DataPlace, { known, lineage, incoming }: SeenDisks): string =>
-  encode({ clusterId, peers: Object.fromEntries(known), lineage, incoming });
+  encodeChecked({ clusterId, peers: Object.fromEntries(known), lineage, incoming });
 
 const checksumOf = (contents: object): number => crc32(JSON.stringify(contents));
 
-const encode = (contents: object): string => `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
+export const encodeChecked = (contents: object): string => `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
 
 /** The files of release 0.4.0 have no checksum. */
-function decode(bytes: Buffer): { readonly clusterId?: unknown } {
+export function decodeChecked(bytes: Buffer): { readonly clusterId?: unknown } {
   const { checksum, ...stored } = JSON.parse(bytes.toString());
   if (checksum !== undefined && checksum !== checksumOf(stored)) throw new Error('its checksum is wrong');
   return stored;
@@ -131,7 +131,7 @@ function decode(bytes: Buffer): { readonly clusterId?: unknown } {
 /** Returns null for a file that is missing, damaged or of another cluster. */
 function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>, log: NodeLogger): T | null {
   try {
-    const stored = decode(host.files.read(join(dataDir, name)));
+    const stored = decodeChecked(host.files.read(join(dataDir, name)));
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
   } catch (error) {
     if (systemErrorCodeOf(error) !== 'ENOENT') log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });

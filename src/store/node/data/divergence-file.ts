@@ -12,13 +12,13 @@ import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import type { FileReader } from './file-reader.ts';
 
-const NAME = 'diverged.json';
+export const DIVERGENCE_FILE = 'diverged.json';
 
 /** Null if there is no such file. An unreadable one counts as a divergence, since it exists for no other reason. */
 export function readDivergenceFile(files: FileReader, dataDir: string): StateDivergence | null {
   let text: string;
   try {
-    text = files.read(join(dataDir, NAME)).toString();
+    text = files.read(join(dataDir, DIVERGENCE_FILE)).toString();
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     text = '';
@@ -38,7 +38,7 @@ export function writeDivergenceFile(
   { index, from }: StateDivergence,
   done: ErrorFirstCallback,
 ): void {
-  writeFileAtomically(disk, dataDir, NAME, Buffer.from(`${JSON.stringify({ index, from })}\n`), done);
+  writeFileAtomically(disk, dataDir, DIVERGENCE_FILE, Buffer.from(`${JSON.stringify({ index, from })}\n`), done);
 }
 
 function parseFile(text: string): { readonly index?: unknown; readonly from?: unknown } {

@@ -7,21 +7,38 @@ import { DURABLE_MARK_FILE } from '../../storage/durable-mark.ts';
 import { HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import type { NodeHost } from '../host.ts';
 import { DISK_FILE, PEER_DISKS_FILE } from './disk-files.ts';
+import { DIVERGENCE_FILE } from './divergence-file.ts';
 import { FIRST_START_FILE } from './first-start-mark.ts';
 
 /**
  * After a crash between any two steps the node starts either empty, or damaged and still halted by disk.json. What it knew of its
  * peers' disks goes too: that may come from a rehearsal, and would make it refuse intact disks.
  */
-const ORDER = [FIRST_START_FILE, PEER_DISKS_FILE, 'snap', 'wal', DURABLE_MARK_FILE, ...HARD_STATE_FILE_NAMES, DISK_FILE];
+const ORDER = [
+  FIRST_START_FILE,
+  PEER_DISKS_FILE,
+  'snap',
+  'wal',
+  DURABLE_MARK_FILE,
+  ...HARD_STATE_FILE_NAMES,
+  DISK_FILE,
+  DIVERGENCE_FILE,
+];
 
 /** Returns the folder with the old data. The caller holds the lock, and has closed the log. */
 export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataDir: string): Promise<string> {
-  const keptIn = join(dataDir, `old-${new Date(clock.wallTime()).toISOString().replace(/[:.]/g, '-')}`);
-  await promisify(disk.makeDir).call(disk, keptIn);
-  for (const name of ORDER.filter((each) => files.exists(join(dataDir, each)))) {
-    await promisify(disk.rename).call(disk, join(dataDir, name), join(keptIn, name));
-    for (const dir of [keptIn, dataDir]) await promisify(disk.syncDir).call(disk, dir);
-  }
+  const keptIn = join(dataDir, nameOldData(clock));
+  await moveData(files, disk, dataDir, keptIn);
   return keptIn;
+}
+
+export const nameOldData = (clock: NodeHost['clock']): string =>
+  `old-${new Date(clock.wallTime()).toISOString().replace(/[:.]/g, '-')}`;
+
+export async function moveData(files: NodeHost['files'], disk: Disk, from: string, to: string): Promise<void> {
+  await promisify(disk.makeDir).call(disk, to);
+  for (const name of ORDER.filter((each) => files.exists(join(from, each)))) {
+    await promisify(disk.rename).call(disk, join(from, name), join(to, name));
+    for (const dir of [to, from]) await promisify(disk.syncDir).call(disk, dir);
+  }
 }

@@ -13,7 +13,7 @@ import type { CancelTimer } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { PeerRefusal } from '../../net/connection-gate.ts';
-import type { PeerRoute } from '../../net/handshake-authenticator.ts';
+import { type PeerRoute, SUCCESSOR_HEADER } from '../../net/handshake-authenticator.ts';
 import {
   type Applicant,
   type DiskVerdict,
@@ -45,6 +45,7 @@ import { FileWatch } from '../data/file-watch.ts';
 import type { NodeStorageHandles } from '../data/open-disk.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../log/node-log.ts';
+import type { NodeRecovery } from '../recovery/node-recovery.ts';
 import { ClusterLife } from './cluster-life.ts';
 import { Suspension } from './suspension.ts';
 
@@ -63,6 +64,7 @@ export interface DiskGuardOptions {
   readonly isFirstStart: boolean;
   /** The end of the log that this start has recovered. */
   readonly lastIndex: number;
+  readonly recovery: () => Pick<NodeRecovery, 'headers' | 'onSuccessor'>;
   readonly replica: () => Replica;
   readonly transport: () => PeerTransport;
   /** Called when the node's status has changed. */
@@ -219,7 +221,7 @@ export class DiskGuard implements DiskGate {
   }
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {
-    const claim = { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()) };
+    const claim = { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()), ...this.#options.recovery().headers() };
     const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdatedClaims.get(peer) : undefined;
     if (outdated === undefined) return claim;
     this.#outdatedClaims.delete(peer);
@@ -247,6 +249,7 @@ export class DiskGuard implements DiskGate {
   }
 
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving' {
+    this.#options.recovery().onSuccessor(headers[SUCCESSOR_HEADER]);
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
     if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
     const { by, url = this.#url } = refusal;

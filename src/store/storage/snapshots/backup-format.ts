@@ -3,11 +3,14 @@
  * and it contains no sessions. Every program that reads backups can therefore also read the snapshots of nodes, and
  * every release can read those of all earlier ones.
  */
+
 import { createHash } from 'node:crypto';
 import { asLogIndex, asTerm, asWallClockTime, type Revision, type WallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KeyValue } from '../../kv/commands.ts';
+import type { KvMachine } from '../../kv/machine.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
+import { SnapshotRestorer } from '../../kv/snapshot.ts';
 import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
 import { formatKeysHash, type SnapshotContentSummary, SnapshotSummarizer } from '../../kv/snapshot-summarizer.ts';
 import { StateHashSum } from '../../kv/state-hash.ts';
@@ -134,5 +137,21 @@ export class BackupVerifier {
     }
     const { quotaBytes, mayBeStale } = this.#parser;
     return { ...summary, last, time: asWallClockTime(time), quotaBytes, mayBeStale };
+  }
+}
+
+/** Checks a backup like `BackupVerifier`, and builds its state. */
+export class BackupLoader {
+  readonly #restorer = new SnapshotRestorer();
+  readonly #verifier = new BackupVerifier((chunk) => this.#restorer.add(chunk));
+
+  push(bytes: Buffer): void {
+    this.#verifier.push(bytes);
+  }
+
+  end(): { readonly machine: KvMachine; readonly description: BackupDescription } {
+    const description = this.#verifier.end();
+    const { keys, sessions, stateHash: hash } = description;
+    return { machine: this.#restorer.finish({ keys, sessions, hash }), description };
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { firstNumber } from '../../../../src/ops/cluster/recovery/first-number.ts';
-import { createSeed } from '../../../../src/ops/cluster/recovery/seed-data.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
+import { firstNumber } from '../../../../src/store/node/recovery/first-number.ts';
+import { createSeed } from '../../../../src/store/node/recovery/seed.ts';
 
 const NOW = Date.UTC(2027, 0, 1);
 

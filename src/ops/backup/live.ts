@@ -1,0 +1,168 @@
+/** `recover --live` and `restore --live`: what they show and ask. cluster/recovery/live-recovery.ts does the work. */
+import { randomBytes } from 'node:crypto';
+import { stat } from 'node:fs/promises';
+import { realClock } from '../../base/clock.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
+import { formatByteSize } from '../../base/text/byte-size.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
+import type { RecoveryState } from '../../store/wire/recovery-methods.ts';
+import { isInNodeFolder } from '../cluster/files/find-cluster.ts';
+import { isPath } from '../cluster/files/home.ts';
+import type { ClusterAccess } from '../cluster/files/node-folder.ts';
+import { readFolderAccess, readUrlAccess } from '../cluster/open-driver.ts';
+import { idsOf, type LivePlan, losesNothing } from '../cluster/recovery/live-plan.ts';
+import { type LiveOptions, type LiveResult, recoverLive } from '../cluster/recovery/live-recovery.ts';
+import { MemberCalls } from '../cluster/recovery/member-calls.ts';
+import { clusterSelectionFromOptions } from '../manage/stop.ts';
+import { confirmLoss } from '../terminal/ask.ts';
+import { isEtcdUrl } from '../terminal/etcd-target.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
+import { StatusLine } from '../terminal/status-line.ts';
+import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
+import { staleNotes } from './backup.ts';
+import { verifyBackupFile } from './backup-file.ts';
+import { describeBestLog, describeDisk, describeLoss, describeRecovered, describeRestored, restoredJson } from './wording.ts';
+
+type Invocation = CliCommandInvocation<'recover'> | CliCommandInvocation<'restore'>;
+
+/** Throws a UsageError for a flag that belongs to the other form of the command. */
+export function isLive({ flags }: Invocation): boolean {
+  const { destroyed, live, ...others } = flags;
+  if (!live && destroyed.length > 0) throw new UsageError('--destroyed needs --live');
+  const isGiven = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : value !== null && value !== false);
+  if (live && Object.values(others).some(isGiven))
+    throw new UsageError('--live keeps the members and settings of the deployment', {
+      next: 'leave out the flags that set them',
+    });
+  return live;
+}
+
+export async function recoverOverNetwork(invocation: CliCommandInvocation<'recover'>): Promise<number> {
+  const { args, globals, io } = invocation;
+  if (args[0] !== undefined) throw new UsageError('--live chooses the node by itself', { next: `leave out "${args[0]}"` });
+  const result = await run(invocation, describeChoice);
+  if (result === null) return 1;
+  const { plan, successor } = result;
+  const recovered = { from: successor.founder.id, keys: successor.keys, revision: successor.origin };
+  const json = { ...recovered, ...(plan !== null && { losesNothing: losesNothing(plan) }), ...toJson(result) };
+  await printLinesOrJson(io, globals, [describeRecovered(recovered), ...describeResult(result)], json);
+  return 0;
+}
+
+export async function restoreOverNetwork(invocation: CliCommandInvocation<'restore'>): Promise<number> {
+  const { args, globals, io } = invocation;
+  const [path = '-', count] = args;
+  if (count !== undefined) throw new UsageError('--live keeps the members of the deployment', { next: `leave out "${count}"` });
+  let backup: BackupDescription | undefined;
+  const readBackup: LiveOptions['readBackup'] = async (send) => {
+    const total = path === '-' ? null : ((await stat(path).catch(() => null))?.size ?? null);
+    const bar = new ProgressBar(io.err, globals.quiet);
+    let done = 0;
+    backup = await verifyBackupFile(path, io.input, async (bytes) => {
+      await send(bytes);
+      done += bytes.length;
+      bar.update({ done, total, count: Math.round(done / 1_024), noun: 'KiB' });
+    }).finally(() => bar.end());
+    return backup.keysHash;
+  };
+  const result = await run(invocation, (plan) => (backup === undefined ? [] : describeBackup(backup, plan)), { readBackup });
+  if (result === null || backup === undefined) return 1;
+  const { members, successor } = result;
+  const lines = [...describeRestored(backup, successor.origin, members[0]?.clusterName ?? ''), ...describeResult(result)];
+  await printLinesOrJson(io, globals, lines, { ...restoredJson(backup, successor.origin), ...toJson(result) });
+  return 0;
+}
+
+async function run(
+  invocation: Invocation,
+  describeSource: (plan: LivePlan) => readonly string[],
+  source: Pick<LiveOptions, 'readBackup'> = {},
+): Promise<LiveResult | null> {
+  const { flags, globals, io } = invocation;
+  using calls = new MemberCalls(await readAccess(invocation), realClock);
+  const survey = await calls.survey();
+  const name = survey.states[0]?.clusterName ?? '';
+  assertClusterNotReadOnly(io.env, name);
+  const confirm = (plan: LivePlan): Promise<boolean> => {
+    const lines = [...describeMembers(plan), ...describeSource(plan)];
+    if (!globals.json) for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
+    const without = plan.silent.size === 0 ? '' : `, without ${list([...plan.silent.keys()])}`;
+    const question = `${list(idsOf(plan.members))} will leave the old cluster for a new one${without}`;
+    return confirmLoss(invocation, globals.json ? [...lines, question].join(' ') : question, name);
+  };
+  const progress = new StatusLine(io.err, globals.quiet);
+  const options = {
+    calls,
+    clock: realClock,
+    attempt: randomBytes(16).toString('hex'),
+    destroyed: flags.destroyed.flatMap((names) => names.split(',')),
+    confirm,
+    onProgress: (text: string) => progress.show(text),
+  };
+  return await recoverLive({ ...options, ...source }, survey).finally(() => progress.end());
+}
+
+function readAccess({ globals }: Invocation): Promise<ClusterAccess> {
+  const { caFile, cluster, named, tokenFile, urls } = globals;
+  if (urls.some(isEtcdUrl)) throw new UsageError('--live does not work with etcd', { next: 'use etcdutl snapshot restore' });
+  if (urls.length > 0) {
+    if (tokenFile === null) throw new UsageError('--live needs the admin token', { next: 'add --token-file FILE' });
+    return readUrlAccess(urls, tokenFile, caFile === null ? {} : { caFile });
+  }
+  if (isPath(cluster)) return readFolderAccess(cluster);
+  if (named?.cluster === null && isInNodeFolder(clusterSelectionFromOptions(globals))) return readFolderAccess('.');
+  throw new UsageError('--live needs --url, or a folder such as --cluster ./prod', {
+    next: 'for a local cluster, stop it and leave out --live',
+  });
+}
+
+function describeMembers({ members, silent }: LivePlan): readonly string[] {
+  const problemOf = ({ halt }: RecoveryState): string | null => (halt === undefined ? null : `halted (${halt})`);
+  return [
+    ...members.map((state) => describeDisk({ ...state, state: state.disk, problem: problemOf(state) })),
+    ...[...silent].map(([id, reason]) => `${id}  does not answer, and will be removed: ${reason}`),
+  ];
+}
+
+function describeChoice(plan: LivePlan): readonly string[] {
+  const { best, intact, members, silent } = plan;
+  if (best === null) return [];
+  const lost = [...idsOf(members.filter((member) => !intact.includes(member))), ...silent.keys()];
+  const loss = losesNothing(plan) ? 'No acknowledged write is lost.' : describeLoss(lost);
+  return [describeBestLog(best.id, best.last, best.lastTime), loss];
+}
+
+function describeBackup(backup: BackupDescription, { members }: LivePlan): readonly string[] {
+  const { keys, quotaBytes, revision, time } = backup;
+  const quota = Math.min(...members.map((member) => member.quotaBytes ?? Number.POSITIVE_INFINITY));
+  return [
+    `The backup has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and was taken at ${new Date(time).toISOString()}.`,
+    ...staleNotes(backup),
+    ...(quotaBytes !== null && quotaBytes > quota
+      ? [`Its quota was ${formatByteSize(quotaBytes)}, but this deployment refuses writes beyond ${formatByteSize(quota)}.`]
+      : []),
+  ];
+}
+
+function describeResult({ members, plan }: LiveResult): readonly string[] {
+  const removed = [...(plan?.silent.keys() ?? [])];
+  const from = plan?.best ?? null;
+  const kept = members.find(({ id }) => id === from?.id);
+  return [
+    `  members:   ${idsOf(members).join(', ')}`,
+    ...(kept?.keptIn === undefined ? [] : [`  old data:  ${kept.keptIn} on ${kept.id}`]),
+    ...(plan === null ? ['  an earlier run had already begun this cluster'] : []),
+    ...(removed.length === 0 ? [] : [`  removed:   ${removed.join(', ')}; run raftkv-tui sync, and add nodes with member add`]),
+    '  running programs must open a new client',
+  ];
+}
+
+const toJson = ({ members, plan, successor }: LiveResult): object => ({
+  clusterId: successor.clusterId,
+  members: members.map(({ id, keptIn = null }) => ({ id, keptIn })),
+  removed: [...(plan?.silent.keys() ?? [])],
+});
