@@ -23,7 +23,7 @@ const PATIENCE = { timeout: 60_000, interval: 700 };
 /** The troubles of a group restart the same nodes within minutes. This finding is then true, and outlasts each of them. */
 const RESTARTS = 'restarts';
 /** A busy machine causes these, and so do the elections and restarts of earlier troubles. */
-const NOISE = ['slow-disk', 'busy-node', 'leader-flaps', 'clock', RESTARTS];
+const NOISE = ['slow-disk', 'busy-node', 'poor-link', 'leader-flaps', 'clock', RESTARTS];
 
 interface Reported {
   readonly id: string;

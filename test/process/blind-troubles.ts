@@ -172,7 +172,7 @@ export const CREDENTIALS: readonly Trouble[] = [
     await site.restart(one);
     return [one];
   }),
-  trouble('a token file that is missing at SIGHUP', 'reload', /could not reload its tokens/, 0, (site, { one }) => {
+  trouble('a token file that is missing at SIGHUP', 'reload', /could not reload its tokens/, 1, (site, { one }) => {
     rmSync(site.path(one, 'admin.token'));
     site.signal(one, 'SIGHUP');
     return [one];
@@ -209,7 +209,7 @@ export const DRIFT: readonly Trouble[] = [
       return [one];
     }),
   ),
-  trouble("another cluster's authority at SIGHUP", 'reload', /could not reload its tokens/, 0, async (site, { one }) => {
+  trouble("another cluster's authority at SIGHUP", 'reload', /could not reload its tokens/, 1, async (site, { one }) => {
     writeFileSync(site.path(one, 'ca.crt'), (await createCertificateAuthority('other')).certificate);
     site.signal(one, 'SIGHUP');
     return [one];
@@ -291,7 +291,7 @@ export const ON_THIS_MACHINE: readonly Trouble[] = [
     for (const id of [leader, one]) site.signal(id, 'SIGSTOP');
     return [];
   }),
-  trouble('snapshots that always fail', 'snapshot', /Snapshots of n\d fail/, 0, async (site, { one }) => {
+  trouble('snapshots that always fail', 'snapshot', /Snapshots of n\d fail/, 1, async (site, { one }) => {
     removeLiveFolder(site.path(one, 'data/snap'));
     writeFileSync(site.path(one, 'data/snap'), '');
     await putMany(site, 50, 'x');
@@ -387,7 +387,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
         }),
       ),
   ],
-  [/^make the data folder of n\d writable/, (site, ids) => ids.map((id) => site.remountDisk(id, 'rw'))],
+  [/^make that file system writable|^make sure that the cause/, (site) => site.remountDisk('n1', 'rw')],
   [/^stop the copy of/, (site) => site.end(LEFTOVER, 'SIGTERM')],
   [
     /^stop n\d, move its data folder aside/,
@@ -400,7 +400,7 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
   [/^free space on that disk/, (site, ids) => ids.map((id) => rmSync(site.path(id, 'data/junk')))],
   [/^delete keys/, (site) => site.must(`raftkv-tui del --prefix fill/ --yes ${site.flags}`)],
   [
-    /^make data\/snap of n\d a writable folder/,
+    /^remove the cause of that error of n\d; the next snapshot/,
     (site, ids) => {
       for (const id of ids) rmSync(site.path(id, 'data/snap'));
       for (const id of ids) mkdirSync(site.path(id, 'data/snap'), { mode: 0o700 });

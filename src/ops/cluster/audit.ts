@@ -1,15 +1,19 @@
-/** Collects what only `doctor` compares: the credentials that each node accepts, and what the operator's folder expects. */
+/** Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and what the operator's folder expects. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { AdminRpcMethodResults } from '../../client/admin-results.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
+import { resolveNames } from '../../store/node/check/address.ts';
+import { checkNextStart } from '../../store/node/check/start-check.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
+import { readRuns } from '../../store/node/health/run-history.ts';
+import type { NodeCheck } from '../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, OwnNode } from './driver.ts';
+import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
-import { inspectOwnDisk } from './own-disk.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const MAX_ATTEMPTS = 4;
@@ -24,9 +28,11 @@ export async function auditCluster(
   const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
   const hostNames = new Map<NodeId, readonly string[]>();
   const errors = new Map<NodeId, RpcError['kind']>();
+  const checks = new Map<NodeId, NodeCheck>();
+  const resolving = cluster.dir === null ? resolveNames(cluster.nodes.map(({ url }) => url)) : undefined;
   await Promise.all(
     answering.map(async ({ id }) => {
-      const response = await fetchCredentials(admin, id, timeoutMs);
+      const response = await ask(admin, id, 'node.credentials', timeoutMs);
       if (response instanceof RpcError) {
         errors.set(id, response.kind);
         return;
@@ -34,25 +40,41 @@ export async function auditCluster(
       const limited = response.limitedTokens?.map((token) => ({ ...token, kind: 'limited' as const })) ?? [];
       credentials.set(id, [...response.credentials, ...limited]);
       if (response.hostNames !== undefined) hostNames.set(id, response.hostNames);
+      const check = await ask(admin, id, 'node.check', timeoutMs);
+      if (!(check instanceof RpcError)) checks.set(id, check);
     }),
   );
+  for (const { id } of cluster.nodes.filter((node) => !answering.includes(node))) {
+    if (cluster.dir !== null) checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id)));
+    else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile));
+  }
+  const found = { checks, credentials, errors, names: await resolving };
   const dir = cluster.operatorDir;
-  if (dir === undefined) return { credentials, errors, ownDisk: ownNode && (await inspectOwnDisk(ownNode)) };
+  if (dir === undefined) return found;
   const statuses = answering.flatMap(({ status }) => status ?? []);
   const { adopted, hostNames: wanted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
   const folder = { adopted, settings, hostNames: wanted, credentials: await readFolderCredentials(dir) };
-  return { credentials, errors, hostNames, folder };
+  return { ...found, hostNames, folder };
+}
+
+/** A node that does not answer cannot check itself, but its files are on this machine. */
+async function checkFromOutside(configFile: string): Promise<NodeCheck> {
+  const { loaded, problems } = await checkNextStart(configFile);
+  const fatal = loaded === null ? undefined : readRuns(loaded.dataDir).lastFatal;
+  const errors = fatal === undefined ? [] : [{ agoMs: Math.max(0, Date.now() - fatal.time), text: fatal.error }];
+  return { problems, names: [], errors };
 }
 
 /** The client's own retries would also repeat a refused token until the deadline. */
-async function fetchCredentials(
+async function ask<Method extends 'node.check' | 'node.credentials'>(
   admin: ClusterClient,
   id: NodeId,
+  method: Method,
   deadlineMs: number,
-): Promise<AdminRpcMethodResults['node.credentials'] | RpcError> {
+): Promise<AdminRpcMethodResults[Method] | RpcError> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await admin.admin(id, 'node.credentials', {}, { deadlineMs, retry: false });
+      return await admin.admin(id, method, {}, { deadlineMs, retry: false });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind !== 'NO_QUORUM' || attempt === MAX_ATTEMPTS) return error;

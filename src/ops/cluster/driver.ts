@@ -12,7 +12,14 @@ import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { AddressAnswer, ClusterSettings, DiskSpace, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type {
+  AddressAnswer,
+  ClusterSettings,
+  LogRow,
+  MemberStatus,
+  NodeCheck,
+  ResolvedName,
+} from '../../store/replica/status.ts';
 import type { Deployment } from './deployment/platform.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
@@ -116,7 +123,10 @@ export interface ClusterAudit {
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
   /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
   readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
-  readonly ownDisk?: OwnDisk | undefined;
+  /** From each running node since release 0.6.0, and from this program for a node on this machine that does not answer. */
+  readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
+  /** The members' host names, as this machine resolves them. Absent for a local cluster. */
+  readonly names?: readonly ResolvedName[] | undefined;
   /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
@@ -129,13 +139,7 @@ export interface ClusterAudit {
 /** The node through whose own folder a cluster was opened. */
 export interface OwnNode {
   readonly id: NodeId;
-  readonly dataDir: string;
-}
-
-/** The file system of that node's data, as this program sees it. */
-export interface OwnDisk extends DiskSpace {
-  readonly id: NodeId;
-  readonly isReadOnly: boolean;
+  readonly configFile: string;
 }
 
 /** An active fault as ledgers, recordings and `--json` have it. */

@@ -16,9 +16,11 @@ import { findDrift } from './diagnosis/drift.ts';
 import { findHalts } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
-import { addOwnDisk } from './diagnosis/own-disk.ts';
+import { addAddresses, findLostNames } from './diagnosis/names.ts';
+import { addStartProblems } from './diagnosis/next-start.ts';
 import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
+import { findPoorLinks } from './diagnosis/poor-links.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
 import { findRestartLoops } from './diagnosis/restarts.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
@@ -44,7 +46,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   // With two stores, all other findings would be symptoms, and some of their remedies would discard the right one.
   const lives = findOtherLives(status);
   if (lives.length > 0) return lives;
-  const credentials = findCredentialProblems(status, audit);
+  const credentials = findCredentialProblems(status, audit, context.wall);
   const refused = credentials.flatMap(({ nodes }) => nodes);
   const known = [...findHalts(status), ...findReportedByPeers(status)];
   // A member that is down beside its copy, or was refilled long ago, still needs its own finding.
@@ -63,8 +65,10 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...displaced,
     ...findRestartLoops(status),
     ...findPacketLoss(status),
+    ...findPoorLinks(status),
+    ...findLostNames(status, audit),
     ...findMachineProblems(status),
-    ...unreachable.map((finding) => addOwnDisk(status, excuseAfterHeal(finding, context), audit?.ownDisk)),
+    ...unreachable.map((finding) => excuseAfterHeal(finding, context)),
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),
@@ -72,7 +76,8 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),
   ];
-  const causes = rankFindings(observed.map((finding) => attributeToFaults(finding, status)));
+  const examined = addStartProblems(status, audit, observed).map((finding) => addAddresses(status, audit, finding));
+  const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, status)));
   const outage = findOutage(status, causes);
   return outage === null ? causes : rankFindings([outage, ...causes]);
 }

@@ -37,12 +37,16 @@ export function actionTypeOf({ action, text }: ClusterEvent): string | undefined
 
 export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
 
-export function exitCause(exitReason: string): 'read-only' | 'disk-full' | 'port-in-use' | 'damaged' | null {
-  if (exitReason.includes('--accept-data-loss')) return 'damaged';
-  if (/\b(?:EROFS|EACCES|EPERM)\b/.test(exitReason)) return 'read-only';
-  if (/\b(?:ENOSPC|EDQUOT)\b/.test(exitReason)) return 'disk-full';
-  return /\bEADDRINUSE\b/.test(exitReason) ? 'port-in-use' : null;
+/** Whether a node has ended because its log is damaged beyond repair. */
+export const isDamageExit = (exitReason: string): boolean => exitReason.includes('--accept-data-loss');
+
+/** Whether the connection has reached another member than the one that it was meant for. */
+export function reachesOtherMember({ failure = '', refusal = '' }: MemberStatus['links'][number]): boolean {
+  return isRefusedFailure(failure) && refusal.includes('meant for a different node');
 }
+
+/** Whether a peer has refused the certificate of the node that connected to it. */
+export const isCertificateRefusal = (reason: string): boolean => reason.startsWith('no certificate of that member');
 
 export interface LoggedCommands {
   /** The number of commands in the entry. `listed` may have only the first of a batch. */

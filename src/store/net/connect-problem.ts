@@ -10,6 +10,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   EHOSTUNREACH: 'there is no route to that host',
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet: compare the clocks',
+  INVALID_PURPOSE: 'its certificate may not be used by a server',
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate does not name this address',
 };
 const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([

@@ -23,6 +23,10 @@ export const MAX_SILENT_MS = 2_500;
 
 export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean => silentMs > MAX_SILENT_MS;
 
+/** A peer whose address fails can still be heard, on the connection that it has opened itself. */
+export const isPeerHeard = (link: PeerConnectionStatus): boolean =>
+  (link.connected || link.incomingIp !== undefined) && !isPeerSilent(link);
+
 /** The parts of a status that change only when a problem begins or ends, so that such a change is sent and drawn immediately. */
 export function problemSignature(status: MemberStatus): string {
   const { commitWaitMs = 0, diskWaitMs = 0, fullDisk, links, shortage, snapshotFailure } = status;

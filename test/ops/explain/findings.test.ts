@@ -47,8 +47,8 @@ describe('the doctor', () => {
     [
       'busy-node',
       withNode(fakeClusterStatus(5), 'n3', {}, { loopDelay: { p99Ms: 900, maxMs: 1_000 } }),
-      /n3 is short of CPU time/,
-      /work/,
+      /n3 stalls/,
+      /holds the process up/,
     ],
     [
       'certificate',

@@ -30,11 +30,9 @@ const LOOPBACK_FOR: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1',
 
 /** The node itself is asked where it listens, since its public address may not lead back into its container. */
 export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAccess> {
-  const { config, dataDir, tls, tokens } = await loadNodeConfig(join(dir, 'node.json'), { anyOwner: true }).catch(
-    (error: unknown) => {
-      throw new ClusterError(errorMessageOf(error));
-    },
-  );
+  const { config, tls, tokens } = await loadNodeConfig(join(dir, 'node.json'), { anyOwner: true }).catch((error: unknown) => {
+    throw new ClusterError(errorMessageOf(error));
+  });
   const host = LOOPBACK_FOR[config.listen.host] ?? config.listen.host;
   const ownUrl = `${tls === null ? 'ws' : 'wss'}://${host.includes(':') ? `[${host}]` : host}:${config.listen.port}/`;
   const nodes = config.members.map(({ id, url }) => ({ id: asNodeId(id), url: id === config.id ? ownUrl : url }));
@@ -48,7 +46,7 @@ export async function readNodeFolderAccess(dir: string): Promise<NodeFolderAcces
     ca: tls?.ca ?? null,
     dial: createNodeDialer({ ...REAL_DIAL_HOST, dial }),
     deployment: resolve(dir) === CONFIG_DIR && existsSync(UNIT_FILE) ? { platform: 'systemd' } : undefined,
-    ownNode: { id: asNodeId(config.id), dataDir },
+    ownNode: { id: asNodeId(config.id), configFile: join(dir, 'node.json') },
     cluster: { name: config.clusterName, nodes },
   };
 }

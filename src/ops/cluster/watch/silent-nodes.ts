@@ -1,6 +1,6 @@
 /** Decides the state of a node that this program cannot ask, from what the other nodes report of it. */
 import { classifyConnectFailure, describeDialFailure } from '../../../store/net/connect-problem.ts';
-import { isPeerSilent } from '../../../store/replica/status.ts';
+import { isPeerHeard } from '../../../store/replica/status.ts';
 import type { ObservedNode } from '../driver.ts';
 
 export const NO_ANSWER = 'it does not answer';
@@ -23,7 +23,7 @@ export function judgeSilentNode(
   const links = nodes
     .filter((node) => node.state === 'up' && node.silence === undefined)
     .flatMap(({ status }) => status?.links.filter(({ peer }) => peer === id) ?? []);
-  const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
+  const isHeard = links.some(isPeerHeard);
   if (isLocal) {
     if (state !== 'up') return { silence: undefined, unknown: undefined };
     return { unknown: isHeard ? undefined : `its process runs, but ${silence}` };

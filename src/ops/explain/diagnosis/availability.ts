@@ -106,7 +106,10 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
     const running = reporting.filter(({ id }) => voters.includes(id) && links.running.has(id)).length;
     const wording =
       running >= quorum
-        ? writesAre('stopped', `${running} of ${voters.length} nodes run, but links are cut`)
+        ? writesAre(
+            'stopped',
+            `${running} of ${voters.length} nodes run, but ${cluster.faults.length > 0 ? 'links are cut' : 'too few are connected'}`,
+          )
         : writesAre('stopped', `${reach} of ${voters.length} nodes connected, ${quorum} needed`);
     const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;
     const recover = mayBeBack < quorum ? recoverFromLostDisks(cluster) : [];

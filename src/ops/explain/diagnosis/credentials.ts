@@ -5,12 +5,21 @@ import { type ConnectFailureCause, classifyConnectFailure } from '../../../store
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { isRefusedFailure } from '../node-texts.ts';
-import { describeAnswers, isDisplaced, listAnswers } from './answers.ts';
+import { isCertificateRefusal, isRefusedFailure } from '../node-texts.ts';
+import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { CERTIFICATE_FILES, isLocal, onMachines, renewCertificates, replaceFiles } from './remedies.ts';
-import { isReporting } from './reports.ts';
+import {
+  addressOf,
+  CERTIFICATE_FILES,
+  describeCheck,
+  isLocal,
+  onMachines,
+  onPlatform,
+  renewCertificates,
+  replaceFiles,
+} from './remedies.ts';
+import { agreedTime, isReporting, isSameTime } from './reports.ts';
 
 /** Stands for this program among the ends of connections. No node has a space in its name. */
 const SELF = 'this program';
@@ -22,16 +31,28 @@ interface FailedConnection {
   readonly cause: ConnectFailureCause | 'refusal';
 }
 
-export function findCredentialProblems(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+export function findCredentialProblems(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+  wall: number,
+): readonly Finding[] {
   const failed = listFailedConnections(cluster).filter((connection) => reachesNode(cluster, connection));
   const findings: Finding[] = [];
-  for (const find of [findInvalidCertificates, findUntrustedCertificates, findWrongTokens, findRefusals]) {
+  const checks: readonly ((cluster: ClusterStatus, failed: readonly FailedConnection[]) => readonly Finding[])[] = [
+    (_, left) => findWrongClocks(cluster, left, wall),
+    (_, left) => findInvalidDates(cluster, left, wall),
+    findMisnamedCertificates,
+    findUntrustedCertificates,
+    findRefusedCertificates,
+    (_, left) => [...findWrongTokens(cluster, left), ...findUnknownTokens(cluster, left, audit)],
+    findRefusals,
+  ];
+  for (const find of checks) {
     const blamed = findings.flatMap(({ nodes }) => nodes);
     findings.push(
       ...find(
         cluster,
         failed.filter(({ from, to }) => !blamed.includes(from) && !blamed.includes(to)),
-        audit,
       ),
     );
   }
@@ -41,7 +62,9 @@ export function findCredentialProblems(cluster: ClusterStatus, audit: ClusterAud
 /** False if the error comes from something else that answers at the node's address. */
 function reachesNode(cluster: ClusterStatus, { from, to }: FailedConnection): boolean {
   if (cluster.nodes.some((node) => node.id === to && isDisplaced(cluster, node))) return false;
-  const seen = listAnswers(cluster, to).find((answer) => answer.from === (from === SELF ? 'this machine' : from));
+  const place = from === SELF ? 'this machine' : from;
+  if (listMisled(cluster, to).includes(place)) return false;
+  const seen = listAnswers(cluster, to).find((answer) => answer.from === place);
   return seen?.kind !== 'other-program';
 }
 
@@ -80,37 +103,94 @@ const describeAll = (failed: readonly FailedConnection[]): readonly string[] => 
 const describeAllAnswers = (cluster: ClusterStatus, ids: readonly string[]): readonly string[] =>
   ids.flatMap((id) => describeAnswers(cluster, id));
 
-const INVALID = {
-  expired: 'has expired',
-  'not-yet-valid': 'is not valid yet',
-  misnamed: 'does not name its address',
-} as const;
+const CERTIFICATE_ERROR = { kind: 'certificate', severity: 'error' } as const;
+const INVALID_DATES = { expired: 'has expired', 'not-yet-valid': 'is not valid yet' } as const;
 
-function findInvalidCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
-  return Object.entries(INVALID).flatMap(([cause, words]) => {
-    const found = failed.filter((each) => each.cause === cause);
+const formatTime = (time: number): string => `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+
+/** Whether the certificate at a node's address is known to be valid at that time. */
+function isValidAt(cluster: ClusterStatus, id: string, time: number): boolean {
+  const seen = listAnswers(cluster, id).flatMap(({ certificate }) => certificate ?? []);
+  return seen.length > 0 && seen.every(({ endsAt, startsAt }) => startsAt <= time && time <= endsAt);
+}
+
+/** An error about dates can come from the certificate, from an authority above it, or from the clock of the end that judges. */
+function findWrongClocks(cluster: ClusterStatus, failed: readonly FailedConnection[], wall: number): readonly Finding[] {
+  const now = agreedTime(cluster, wall);
+  return cluster.nodes.filter(isReporting).flatMap(({ id, status: { wallTime = now } }) => {
+    const found = failed.filter(
+      ({ cause, from, to }) =>
+        from === id && cause in INVALID_DATES && isValidAt(cluster, to, now) && !isValidAt(cluster, to, wallTime),
+    );
+    if (found.length === 0 || isSameTime(wallTime, now)) return [];
+    const text = `${id} refuses valid certificates, because its clock shows ${formatTime(wallTime)} instead of ${formatTime(now)}.`;
+    return {
+      ...CERTIFICATE_ERROR,
+      nodes: [id],
+      text,
+      evidence: describeAll(found),
+      remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')],
+    };
+  });
+}
+
+function findInvalidDates(cluster: ClusterStatus, failed: readonly FailedConnection[], wall: number): readonly Finding[] {
+  const now = agreedTime(cluster, wall);
+  return Object.entries(INVALID_DATES).flatMap(([cause, words]) => {
+    const all = failed.filter((each) => each.cause === cause);
+    const found = all.filter(({ to }) => !isValidAt(cluster, to, now));
+    const ofAuthorities = blameEnds(
+      cluster,
+      all.filter((each) => !found.includes(each)),
+    ).map(({ evidence, nodes: ends }): Finding => {
+      const nodes = ends.filter((id) => id !== SELF);
+      const text = `The certificates of the nodes are valid, but an authority in the connections of ${list(ends)} ${words}.`;
+      const remedy = [
+        byHand('check the dates of ca.crt, and of any intermediate authority in node.crt'),
+        ...renewCertificates(cluster, nodes.length > 0 ? nodes : cluster.nodes.map(({ id }) => id)),
+      ];
+      return { ...CERTIFICATE_ERROR, nodes, text, evidence, remedy };
+    });
     const nodes = [...new Set(found.map(({ to }) => to))];
-    if (nodes.length === 0) return [];
-    const remedy =
+    if (nodes.length === 0) return ofAuthorities;
+    const clocks =
       cause === 'not-yet-valid'
-        ? [byHand('set the clocks of all machines (NTP)'), ...renewCertificates(cluster, nodes)]
-        : renewCertificates(cluster, nodes);
-    const text = `The certificate of ${list(nodes)} ${words}.`;
+        ? [byHand('set the clocks of all machines (NTP), also of the one that issued the certificate')]
+        : [];
+    const isUnconfirmed = found.every(({ from }) => from === SELF);
+    const text = `The certificate of ${list(nodes)} ${words}${isUnconfirmed ? `, by the clock of this machine (${formatTime(wall)})` : ''}.`;
+    const evidence = [...describeAllAnswers(cluster, nodes), ...describeAll(found)];
     return [
-      {
-        kind: 'certificate',
-        severity: 'error',
-        nodes,
-        text,
-        evidence: [...describeAllAnswers(cluster, nodes), ...describeAll(found)],
-        remedy,
-      },
+      { ...CERTIFICATE_ERROR, nodes, text, evidence, remedy: [...clocks, ...renewCertificates(cluster, nodes)] },
+      ...ofAuthorities,
     ];
   });
 }
 
+function findMisnamedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  return [
+    ...Map.groupBy(
+      failed.filter(({ cause }) => cause === 'misnamed'),
+      ({ to }) => to,
+    ),
+  ].map(([id, found]) => {
+    const address = addressOf(cluster, id);
+    const names = listAnswers(cluster, id).find(({ certificate }) => certificate !== undefined)?.certificate?.names;
+    const listed = names === undefined ? [] : [names.length === 0 ? 'It has no DNS names.' : `Its DNS names are ${list(names)}.`];
+    const finding = {
+      ...CERTIFICATE_ERROR,
+      nodes: [id],
+      evidence: [...describeAnswers(cluster, id), ...listed, ...describeAll(found)],
+    };
+    const renew = renewCertificates(cluster, [id]);
+    if (names?.includes(id)) return { ...finding, text: `The certificate of ${id} does not name its address.`, remedy: renew };
+    const remedy = [byHand(`check that ${address} leads to ${id}`), ...renew.map((step) => ({ ...step, when: 'if it does' }))];
+    return { ...finding, text: `The certificate at ${address}, the address of ${id}, does not name that address.`, remedy };
+  });
+}
+
 function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
-  const found = failed.filter(({ cause }) => cause === 'untrusted');
+  const found = failed.filter(({ cause, reason }) => cause === 'untrusted' && !isCertificateRefusal(reason));
   const engine = foreignEngineOf(cluster);
   // Its members report no links, so these connections are all from this program.
   if (engine !== null && found.length > 0) {
@@ -125,10 +205,16 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
     const finding = { kind: 'certificate', severity: 'error', evidence } as const;
     if (nodes.includes(SELF)) {
       const text = 'This program does not trust the certificates of the nodes.';
-      return { ...finding, nodes: [], text, remedy: [byHand('use the ca.crt of this cluster')] };
+      return {
+        ...finding,
+        nodes: [],
+        text,
+        evidence: [...describeAllAnswers(cluster, [...new Set(found.map(({ to }) => to))]), ...evidence],
+        remedy: [byHand('use the ca.crt of this cluster, with any intermediate authority')],
+      };
     }
     const answers = describeAllAnswers(cluster, nodes);
-    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority`;
+    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority, or lacks an intermediate certificate`;
     const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart');
     // A node that this program does not trust either cannot prove which cluster it belongs to.
     if (cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) || answers.length === 0)
@@ -142,29 +228,66 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
   });
 }
 
-function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[], audit?: ClusterAudit): readonly Finding[] {
+/** The peers accept these nodes as servers, but not as clients. Their refusals say why. */
+function findRefusedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const found = failed.filter(({ reason }) => isCertificateRefusal(reason));
+  return blameEnds(cluster, found).map(({ evidence, nodes }) => {
+    const own = found.filter(({ from, to }) => nodes.includes(from) || nodes.includes(to));
+    const [holders, judges] = [[...new Set(own.map(({ from }) => from))], [...new Set(own.map(({ to }) => to))]];
+    const text = `${list(judges)} ${judges.length === 1 ? 'gets' : 'get'} no acceptable client certificate from ${list(holders)}.`;
+    const remedy = [
+      { ...byHand('let it pass TLS through'), when: 'if a proxy between them ends TLS' },
+      { ...replaceFiles(cluster, nodes, CERTIFICATE_FILES), when: 'if there is no such proxy' },
+    ];
+    const checks = nodes.map((id) =>
+      onPlatform(cluster, [id], `to see whether the files of ${id} are at fault, ${describeCheck(cluster, id)}`),
+    );
+    return { kind: 'certificate', severity: 'error', nodes, text, evidence, remedy: [...checks, ...remedy] };
+  });
+}
+
+function replaceTokens(cluster: ClusterStatus, nodes: readonly string[], ...files: readonly string[]): readonly RemedyStep[] {
+  // The nodes of a local cluster share one file, which they read when they start.
+  return isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, files)];
+}
+
+function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const found = failed.filter(({ cause }) => cause === 'token');
   const finding = { kind: 'refused', severity: 'error' } as const;
-  const repair = (nodes: readonly string[], ...files: readonly string[]): readonly RemedyStep[] =>
-    // The nodes of a local cluster share one file, which they read when they start.
-    isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, files)];
-  const ofPeers = blameEnds(
+  return blameEnds(
     cluster,
     found.filter(({ from }) => from !== SELF),
   ).map(({ evidence, nodes, peers }) => {
-    const text =
+    const differ =
       peers.length === 0
         ? `The peer tokens of ${list(nodes)} differ.`
         : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
+    // A refusal in one direction may also come from a proxy that drops the token, or from a list of tokens that lacks one.
+    const refusing = [
+      ...new Set(
+        found.filter(({ from, to }) => from !== SELF && (nodes.includes(from) || nodes.includes(to))).map(({ to }) => to),
+      ),
+    ];
+    const refused = [...nodes, ...peers].filter((id) => !refusing.includes(id));
+    const text =
+      refused.length === 0 ? differ : `The peer token of ${list(refused)} is refused at the address of ${list(refusing)}.`;
     return {
       ...finding,
       nodes,
       text,
       evidence: [...describeAllAnswers(cluster, nodes), ...evidence],
-      remedy: repair(nodes, 'peer.token'),
+      remedy: replaceTokens(cluster, nodes, 'peer.token'),
     };
   });
-  if (foreignEngineOf(cluster) !== null) return ofPeers;
+}
+
+function findUnknownTokens(
+  cluster: ClusterStatus,
+  failed: readonly FailedConnection[],
+  audit?: ClusterAudit,
+): readonly Finding[] {
+  if (foreignEngineOf(cluster) !== null) return [];
+  const finding = { kind: 'refused', severity: 'error' } as const;
   const unknownTo = (
     nodes: readonly string[],
     role: string,
@@ -172,9 +295,20 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
     evidence: readonly string[],
   ): readonly Finding[] => {
     const text = `The ${role}token of this program is unknown to ${list(nodes)}.`;
-    return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy: repair(nodes, ...files) }];
+    // If no node accepts the token, the odd one out is this program.
+    const remedy =
+      nodes.length === cluster.nodes.length && !isLocal(cluster)
+        ? [
+            byHand('use a current token of this cluster'),
+            ...replaceTokens(cluster, nodes, ...files).map((step) => ({
+              ...step,
+              when: 'if the token of this program is the new one',
+            })),
+          ]
+        : replaceTokens(cluster, nodes, ...files);
+    return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy }];
   };
-  const own = found.filter(({ from }) => from === SELF);
+  const own = failed.filter(({ cause, from }) => cause === 'token' && from === SELF);
   const [nodes, evidence] = [
     own.map(({ to }) => to),
     [
@@ -189,7 +323,6 @@ function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnecti
   // A token from --token-file may have either role.
   const isClient = isLocal(cluster) || cluster.operatorDir !== undefined;
   return [
-    ...ofPeers,
     ...(isClient
       ? unknownTo(nodes, 'client ', ['client.token'], evidence)
       : unknownTo(nodes, '', ['client.token', 'admin.token'], evidence)),
@@ -206,7 +339,16 @@ function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[
     blameEnds(cluster, found).map(({ evidence, nodes, peers }): Finding => {
       const text = `${list(nodes)} ${peers.length === 0 ? 'refuse each other' : `cannot connect with ${list(peers)}`}: ${reason}.`;
       const fix = `correct the node.json of ${list(nodes, 'or')} so that it agrees with the others, then restart that node`;
-      return { kind: 'refused', severity: 'error', nodes, text, evidence, remedy: [onMachines(cluster, nodes, fix)] };
+      // Only this refusal proves a wrong setting. The others also meet a removed member, or a stranger at a member's address.
+      const inspect = `check that ${list(nodes)} should still be in this cluster, and compare the address and the node.json of ${list(nodes)} with those that the others expect`;
+      return {
+        kind: 'refused',
+        severity: 'error',
+        nodes,
+        text,
+        evidence,
+        remedy: [onMachines(cluster, nodes, reason.includes('leaseReads') ? fix : inspect)],
+      };
     }),
   );
 }

@@ -215,13 +215,21 @@ function describeDifference(
   return { ...finding, severity: 'error', nodes: having, text: `${verb(having, action)} ${what}, but ${doNot}.`, remedy };
 }
 
-/** Says which running nodes `doctor` could not compare with the others, and why. */
+/** Says which running nodes `doctor` could not check or compare with the others, and why. */
 export function listUncompared(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly string[] {
   const failed = cluster.nodes.filter(({ id }) => audit?.errors.has(id)).map(({ id }) => id);
-  return [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
+  const unchecked = cluster.nodes
+    .map(({ id }) => id)
+    .filter((id) => audit?.checks?.has(id) === false && (audit.credentials.has(id) || audit.errors.has(id)));
+  const uncompared = [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
     if (kind === 'METHOD_NOT_FOUND')
       return `Settings, tokens and authorities of ${list(ids)} were not compared: releases before 0.4.0 do not report them.`;
     const reason = kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED' ? 'that needs the admin token' : 'no answer came in time';
     return `Tokens and authorities of ${list(ids)} were not compared: ${reason}.`;
   });
+  if (unchecked.length === 0) return uncompared;
+  return [
+    ...uncompared,
+    `The next start of ${list(unchecked)} was not checked: that needs the admin token, and an answer from release 0.6.0 or newer.`,
+  ];
 }

@@ -14,7 +14,7 @@ export function checkPath(cluster: ClusterStatus, from: string, id: string, fail
     return onMachines(
       cluster,
       [id],
-      `check that ${id} listens at ${address}, and that nothing rejects connections from ${from}, such as a firewall`,
+      `check that ${id} listens at ${address}, that this address leads to its machine, and that nothing rejects connections from ${from}, such as a firewall`,
     );
   if (isSilentFailure(failure)) return byHand(`check the network path from ${from} to ${address}, including any firewall`);
   return onPlatform(

@@ -7,7 +7,7 @@ import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { addressOf, backUp, hostOf, isLocal, onMachines, recoverFromLostDisks, refillNodes, startNodes } from './remedies.ts';
-import { isReporting, type ReportingNode, reportOn } from './reports.ts';
+import { findRefuser, isReporting, type ReportingNode, reportOn } from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
 
@@ -24,6 +24,7 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
     ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
+    ...nodes.flatMap((node) => findRefusedDisk(cluster, node)),
     ...copies,
     ...nodes.flatMap((node) => findRefilledDisk(cluster, node)),
   ];
@@ -33,7 +34,8 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
 function hasWholeMajority(cluster: ClusterStatus): boolean {
   const voters = listVoters(cluster);
   const lost = cluster.nodes.filter(
-    ({ id, status }) => voters.includes(id) && (status?.halted !== undefined || status?.repairing),
+    ({ id, status }) =>
+      voters.includes(id) && (status?.halted !== undefined || status?.repairing || findRefuser(cluster, id) !== undefined),
   );
   return voters.length - lost.length >= majority(voters.length);
 }
@@ -110,6 +112,17 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
     ...trustOutdated(cluster, halted),
   ];
   return { ...finding, evidence: [...evidence, ...sides], remedy };
+}
+
+/** A node that the operator has trusted does not halt again, but the peer with the newer data still refuses it. */
+function findRefusedDisk(cluster: ClusterStatus, node: ReportingNode): readonly Finding[] {
+  const { id, status } = node;
+  const refuser = findRefuser(cluster, id);
+  if (refuser === undefined || status.halted !== undefined) return [];
+  const text = `${id} does not serve: ${refuser.id} refuses its disk as out of date.`;
+  const evidence = [`${id} has not halted, as after trust.`, ...[refuser, node].flatMap(describeData)];
+  const remedy = hasWholeMajority(cluster) ? [] : recoverFromLostDisks(cluster);
+  return [{ ...HALTED, nodes: [id], text, evidence, remedy }];
 }
 
 function describeData(node: ObservedNode): readonly string[] {

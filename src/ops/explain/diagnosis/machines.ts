@@ -3,6 +3,7 @@ import { majority } from '../../../base/majority.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { MIN_INODES } from '../../../store/replica/health.ts';
 import type { DiskSpace } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
@@ -20,8 +21,6 @@ interface Threshold {
 }
 const WARNING: Threshold = { share: 0.05, bytes: 20 * GIB, inodes: 10_000 };
 const CRITICAL: Threshold = { share: 0.02, bytes: 10 * GIB, inodes: 1_000 };
-/** A snapshot and a new segment of the log need a few files at once. */
-export const MIN_INODES = 8;
 const MAX_GROUP_SHARE = 0.9;
 
 const lacksBytes = ({ freeBytes, totalBytes }: DiskSpace, { bytes, share }: Threshold): boolean =>

@@ -4,13 +4,13 @@ import type { NodeId } from '../../../base/brand.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isSilentFailure } from '../../../store/net/connect-problem.ts';
-import { isPeerSilent } from '../../../store/replica/status.ts';
+import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
-import { exitCause, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
-import { describeAnswers, listAnswers } from './answers.ts';
+import { isDamageExit, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
+import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -30,7 +30,11 @@ export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, exitReason, silence, state, status, unknown } = node;
   if (isReporting(node)) return findBypassedPath(cluster, node);
-  const evidence = [...describeAnswers(cluster, id), ...cluster.nodes.flatMap((other) => describeLink(cluster, other, node))];
+  const evidence = [
+    ...describeFailedStart(cluster, id),
+    ...describeAnswers(cluster, id),
+    ...cluster.nodes.flatMap((other) => describeLink(cluster, other, node)),
+  ];
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
@@ -49,7 +53,15 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
   const cause = exitReason ?? silence;
   const remedy = [...repairsBeforeStart(cluster, id, exitReason ?? ''), startNodes(cluster, [id])];
   const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
-  return { ...down, text: `${id} is ${nodeState}.`, nodeState, remedy };
+  const isCertain = isLocal(cluster) || describeFailedStart(cluster, id).length > 0;
+  const doubt = `It looks the same if ${id} is still loading its data, listens elsewhere, or is behind a firewall that rejects connections.`;
+  return {
+    ...down,
+    evidence: [...down.evidence, ...(isCertain ? [] : [doubt])],
+    text: `${id} is ${nodeState}.`,
+    nodeState,
+    remedy,
+  };
 }
 
 /** The node answers through another one, but not at the address that the user has named. */
@@ -74,17 +86,13 @@ function restoreRoute(cluster: ClusterStatus, { id, route }: ObservedNode, failu
 }
 
 function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
-  const cause = exitCause(exitReason);
-  if (cause === 'damaged' && dir !== null && nodes.length === 1) {
+  if (isDamageExit(exitReason) && dir !== null && nodes.length === 1) {
     const command = `raftkv-tui node --config ${quoteForPosixShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
     return [
       byHand(`restore a backup, or give up the entries after the damage: run ${command} until it serves, then press Ctrl-C`),
     ];
   }
-  if (cause === 'read-only') return [byHand(`make the data folder of ${id} writable`)];
-  if (cause === 'disk-full') return [byHand(`free space on the disk of ${id}`)];
-  if (cause === 'port-in-use') return [byHand(`end the program that uses the port of ${id}`)];
-  return [];
+  return exitReason === '' ? [] : [byHand(`make sure that the cause of that error of ${id} is gone`)];
 }
 
 function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
@@ -97,7 +105,7 @@ function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: st
     return { text, remedy: [byHand(step)] };
   }
   const links = cluster.nodes.flatMap((other) => reportOn(other, id) ?? []);
-  const isHeard = links.some((link) => link.connected && !isPeerSilent(link));
+  const isHeard = links.some(isPeerHeard);
   if (isHeard || !isSilentFailure(unknown)) return { text, remedy: [restoreRoute(cluster, node, unknown)] };
   const answers = listAnswers(cluster, id);
   if (answers.length > 0 && answers.every(({ kind }) => kind === 'mute')) {

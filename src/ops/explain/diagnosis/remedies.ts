@@ -166,3 +166,8 @@ export function mountMissingVolumes(cluster: ClusterStatus): readonly RemedyStep
 }
 
 export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);
+
+export function describeCheck({ deployment, dir }: ClusterStatus, id: string): string {
+  const file = dir === null ? 'node.json' : quoteForPosixShell(`${dir}/${id}/node.json`);
+  return `check it (${deployment === undefined ? `raftkv-tui node --config ${file} --check` : platformCommands(deployment).check(id)})`;
+}

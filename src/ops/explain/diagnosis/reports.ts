@@ -93,3 +93,22 @@ export function observeConnectivity(cluster: ClusterStatus): ClusterConnectivity
   OBSERVED.set(cluster, connectivity);
   return connectivity;
 }
+
+/** The time on which most clocks agree. This machine's clock, `wall`, decides a tie. */
+export function agreedTime({ nodes }: ClusterStatus, wall: number): number {
+  const times = [wall, ...nodes.filter(isReporting).flatMap(({ status }) => status.wallTime ?? [])];
+  const supportOf = (time: number): number => times.filter((other) => isSameTime(other, time)).length;
+  return times.toSorted((a, b) => supportOf(b) - supportOf(a))[0] ?? wall;
+}
+
+/** Whether two clocks agree as far as certificates are concerned. */
+export const isSameTime = (one: number, other: number): boolean => Math.abs(one - other) < 60_000;
+
+/** While no node leads: a peer with a sound disk that refuses the disk of this member as out of date. */
+export function findRefuser({ leader, nodes }: ClusterStatus, id: NodeId): ObservedNode | undefined {
+  if (leader !== null) return undefined;
+  return nodes.find((peer) => {
+    const { copy, kind, member } = reportOn(peer, id)?.refusedCopy ?? {};
+    return kind === 'older' && copy?.url === member?.url && copy?.ip === member?.ip && peer.status?.halted === undefined;
+  });
+}

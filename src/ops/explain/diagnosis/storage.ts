@@ -18,6 +18,8 @@ const SLOW_SYNC_MS = 10;
 /** Slower fsyncs than this share of the election timeout can cause elections without a failure. */
 const MAX_SYNC_SHARE = 0.5;
 const MIN_SYNCS = 20;
+/** More than any single write of the log needs. */
+const AMPLE_BYTES = 256 * 2 ** 20;
 const NOTED_LAG_ENTRIES = 200;
 const MAX_LAG_ENTRIES = 10_000;
 
@@ -61,7 +63,9 @@ function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: 
 function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk, space } }: ReportingNode): Finding | null {
   if (fullDisk === undefined) return null;
   const lacksInodes = space?.freeInodes === 0;
-  const isFull = lacksInodes ? 'is full: it has no free inodes' : 'is full';
+  const hasRoom = !lacksInodes && cluster.faults.length === 0 && (space?.freeBytes ?? 0) > AMPLE_BYTES;
+  const lacksBytes = hasRoom ? `takes no more data, although ${formatByteSize(space?.freeBytes ?? 0)} are free` : 'is full';
+  const isFull = lacksInodes ? 'is full: it has no free inodes' : lacksBytes;
   const voters = listVoters(cluster);
   const withRoom = cluster.nodes.filter((node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined);
   const isNeeded = cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
@@ -76,7 +80,9 @@ function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk, space } 
     onMachines(
       cluster,
       [id],
-      `${lacksInodes ? 'delete files of other programs from' : 'free space on'} that disk; ${id} continues by itself`,
+      hasRoom
+        ? `check the disk quota of its user, its limit of file size (ulimit -f), and the storage under the volume; ${id} continues by itself`
+        : `${lacksInodes ? 'delete files of other programs from' : 'free space on'} that disk; ${id} continues by itself`,
     ),
   ];
   return { kind: 'disk-full', severity: 'error', nodes: [id], text, evidence, remedy };
@@ -98,9 +104,7 @@ function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNo
   const evidence = [
     `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
   ];
-  const remedy = [
-    onMachines(cluster, [id], `make data/snap of ${id} a writable folder with free space; the next snapshot clears this`),
-  ];
+  const remedy = [onMachines(cluster, [id], `remove the cause of that error of ${id}; the next snapshot clears this`)];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `Snapshots of ${id} fail: ${error}.`, evidence, remedy };
 }
 
@@ -174,13 +178,25 @@ function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
     const timeoutMs = electionTimeoutMsOf(status);
     const endangers = election !== null && sync.p99Ms > MAX_SYNC_SHARE * timeoutMs;
     if (!endangers && (sync.p99Ms <= SLOW_SYNC_MS || sync.p99Ms <= 4 * quickest)) return [];
+    // A sync is timed on the event loop, so a process that stalls makes a fast disk look slow.
+    if (sync.p99Ms <= 2 * status.loopDelay.p99Ms) return [];
     const times = Math.round(sync.p99Ms / Math.max(0.1, quickest));
     const beside = times >= 4 ? `, ${times} times as long as on the fastest node` : '';
     const text = `A sync of the log takes ${sync.p99Ms.toFixed(1)} ms on ${id} (p99)${beside}.`;
     const evidence = endangers
       ? [`The election timeout is ${Math.round(timeoutMs)} ms: the leader may change without a failure.`]
       : [];
-    const remedy = [onMachines(cluster, [id], `move the data of ${id} to a faster or dedicated disk`)];
+    const move = `move the data of ${id} to a faster or dedicated disk`;
+    const isTypical = sync.p50Ms > SLOW_SYNC_MS;
+    const remedy = [
+      onMachines(
+        cluster,
+        [id],
+        isTypical
+          ? move
+          : `most syncs are fast, so look for bursts of other I/O (iostat -x) and for pauses of the process before you ${move}`,
+      ),
+    ];
     return [{ kind: 'slow-disk', severity: 'warn', nodes: [id], text, evidence, remedy }];
   });
 }

@@ -17,6 +17,7 @@ const ADVICE: readonly FindingKind[] = [
   'uncompared',
   'slow-disk',
   'busy-node',
+  'poor-link',
   'leader-flaps',
   'fragmented',
   'clock',

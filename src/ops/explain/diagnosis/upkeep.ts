@@ -6,8 +6,9 @@ import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
 import { formatFailures } from './margin.ts';
+import { describeScheduling } from './member-report.ts';
 import { isLocal, onMachines, RELOAD_NOTE, renewCertificates } from './remedies.ts';
-import { isReporting, type ReportingNode } from './reports.ts';
+import { agreedTime, isReporting, type ReportingNode } from './reports.ts';
 
 export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'events' | 'wall'> {
   /** The value of `performance.now()` at the time `wall`, to compute the age of each node's status. */
@@ -17,6 +18,10 @@ export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'e
 }
 
 const BUSY_LOOP_MS = 200;
+const MAX_STALLED_SHARE = 0.2;
+const BUSY_SHARE = 0.7;
+/** The work of a start would dominate a shorter measurement. */
+const WARM_UP_MS = 15_000;
 const FLAP_WINDOW_MS = 600_000;
 const PROVOKED_MS = 10_000;
 const TRANSFER_MS = 2_000;
@@ -45,16 +50,30 @@ export function findUpkeep(context: DiagnosisContext): readonly Finding[] {
   return checks.flatMap((check) => check(context, nodes));
 }
 
+/** A late event loop may work, wait for a processor, or be held up by something else. The kernel's counters tell which. */
 function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
-  return nodes
-    .filter(({ status }) => status.loopDelay.p99Ms > BUSY_LOOP_MS)
-    .map(({ id, status }) => ({
+  return nodes.flatMap(({ id, status: { loopDelay, scheduling, stalledShare = 0, uptimeMs } }) => {
+    const stallsOften = stalledShare > MAX_STALLED_SHARE && uptimeMs > WARM_UP_MS;
+    if (loopDelay.p99Ms <= BUSY_LOOP_MS && !stallsOften) return [];
+    const text = `${id} stalls: its event loop is up to ${Math.round(Math.max(loopDelay.p99Ms, loopDelay.maxMs))} ms late.`;
+    const evidence = scheduling === undefined ? [] : [`In the last half minute it ${describeScheduling(scheduling)}.`];
+    return {
       ...WARNING,
       kind: 'busy-node',
       nodes: [id],
-      text: `${id} is short of CPU time: its event loop is ${Math.round(status.loopDelay.p99Ms)} ms late (p99).`,
-      remedy: [onMachines(context.status, [id], 'move other work off the machine, or send fewer requests')],
-    }));
+      text,
+      evidence,
+      remedy: [onMachines(context.status, [id], adviseOnStalls(scheduling))],
+    };
+  });
+}
+
+function adviseOnStalls(scheduling: ReportingNode['status']['scheduling']): string {
+  const { runningShare = 0, waitingShare = 0 } = scheduling ?? {};
+  if (waitingShare > MAX_STALLED_SHARE) return 'raise its CPU limit, or move other work off the machine';
+  if (runningShare > BUSY_SHARE)
+    return 'send fewer or smaller requests, or use a faster processor; the command clients shows who calls';
+  return 'find out what holds the process up: a lack of CPU time, swapping, pauses of the process or its machine, or a blocked log';
 }
 
 /** The first election, transfers, and elections right after an injected fault are not counted. */
@@ -84,7 +103,7 @@ function findExpiringCertificates(
   nodes: readonly ReportingNode[],
 ): readonly Finding[] {
   const daysLeft = ({ status }: ReportingNode): number =>
-    Math.max(-1, Math.floor(((status.certificateEndsAt ?? Number.POSITIVE_INFINITY) - wall) / DAY_MS));
+    Math.max(-1, Math.floor(((status.certificateEndsAt ?? Number.POSITIVE_INFINITY) - agreedTime(cluster, wall)) / DAY_MS));
   return [...Map.groupBy(nodes, daysLeft)].flatMap(([days, group]) => {
     if (days >= EXPIRY_WARNING_DAYS) return [];
     const ids = group.map(({ id }) => id);
@@ -96,12 +115,28 @@ function findExpiringCertificates(
 
 /** Raft does not use wall clocks, so only displayed times are wrong. */
 function findClockOffsets({ now, status: cluster, wall }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
-  return nodes.flatMap(({ id, seenAt, status: { wallTime } }) => {
-    if (wallTime === undefined || seenAt === null) return [];
-    const offsetMs = wallTime - (wall - (now - seenAt));
-    if (Math.abs(offsetMs) < MAX_CLOCK_OFFSET_MS) return [];
-    const text = `The clock of ${id} is ${(Math.abs(offsetMs) / 1_000).toFixed(1)} s ${offsetMs > 0 ? 'ahead' : 'behind'}: times in its log and of its changes are off. Data and elections are not affected.`;
-    return [{ ...WARNING, kind: 'clock', nodes: [id], text, remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')] }];
+  const offsets = nodes.flatMap(({ id, seenAt, status: { wallTime } }) =>
+    wallTime === undefined || seenAt === null ? [] : [{ id, offsetMs: wallTime - (wall - (now - seenAt)) }],
+  );
+  const describe = (offsetMs: number): string =>
+    `${(Math.abs(offsetMs) / 1_000).toFixed(1)} s ${offsetMs > 0 ? 'ahead' : 'behind'}`;
+  const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= MAX_CLOCK_OFFSET_MS);
+  const firstMs = off[0]?.offsetMs ?? 0;
+  if (off.length > 1 && offsets.every(({ offsetMs }) => Math.abs(offsetMs - firstMs) < MAX_CLOCK_OFFSET_MS)) {
+    const text = `The clocks of the nodes agree, and that of this machine is ${describe(-firstMs)}.`;
+    return [
+      {
+        ...WARNING,
+        kind: 'clock',
+        nodes: [],
+        text,
+        remedy: [byHand('synchronize the clock of this machine, or those of all nodes (NTP)')],
+      },
+    ];
+  }
+  return off.map(({ id, offsetMs }) => {
+    const text = `The clock of ${id} is ${describe(offsetMs)}: times in its log and of its changes are off. Data and elections are not affected.`;
+    return { ...WARNING, kind: 'clock', nodes: [id], text, remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')] };
   });
 }
 

@@ -1,8 +1,5 @@
 /** Remedies fit the set-up that `init` has written, and findings claim only what is known. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { refillNodes } from '../../../../src/ops/explain/diagnosis/remedies.ts';
@@ -32,25 +29,6 @@ it.each<readonly [ClusterStatus['deployment'], RegExp]>([
   [undefined, /replace ca\.crt.*by themselves/],
 ])('delivers new certificates on %j', (deployment, remedy) => {
   expect(examine(withNode({ ...three, deployment }, 'n3', {}, { certificateEndsAt: FAKE_NOW }))[0]?.fix).toMatch(remedy);
-});
-
-it.each([
-  [{ isReadOnly: true }, /\/d is on a read-only file system/, /writable/],
-  [{ freeBytes: 0 }, /disk of \/d is full/, /free space/],
-  [{ freeInodes: 0 }, /no free inodes/, /df -i/],
-])('names what it sees on the machine of a node that is down: %j', (change, evidence, remedy) => {
-  const space = { dir: '/d', freeBytes: 1e9, totalBytes: 2e9, freeInodes: 500, totalInodes: 1_000 };
-  const [finding] = examine(down, [], { ...NOTHING, ownDisk: { id: n3, isReadOnly: false, ...space, ...change } });
-  expect(finding?.evidence[0]).toMatch(evidence);
-  expect(finding?.fix).toMatch(remedy);
-});
-
-it('measures the disk of a data folder that the node could not create', async () => {
-  const { inspectOwnDisk } = await import('../../../../src/ops/cluster/own-disk.ts');
-  const dir = mkdtempSync(join(tmpdir(), 'raftkv-own-disk-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
-  expect(await inspectOwnDisk({ id: n3, dataDir: join(dir, 'data') })).toMatchObject({ id: n3, dir, isReadOnly: false });
-  expect(await inspectOwnDisk({ id: n3, dataDir: join(dir, 'other/data') })).toBeUndefined();
 });
 
 it.each(['up', 'down'] as const)('suggests a firewall for a silent node that is %s, but does not blame one', (state) => {
