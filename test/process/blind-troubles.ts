@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, vi } from 'vitest';
+import { expect } from 'vitest';
 import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { removeLiveFolder } from '../support/live-folder.ts';
@@ -261,7 +261,6 @@ export const BLACKOUTS: readonly Trouble[] = [
   }),
 ];
 
-/** Its remedy leaves a cluster of one node, so it comes last. */
 export const LOST_DISKS = trouble('two disks replaced by empty ones', 'no-leader', /n2 and n3 lost entries/, 4, async (site) => {
   await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
   for (const id of ['n2', 'n3']) {
@@ -328,15 +327,6 @@ const namedIn = (text: string): readonly string[] => [...new Set(text.match(/\bn
 
 /** What the operator does on reading a step. `ids`: the nodes that it names. */
 const WORK: readonly (readonly [RegExp, Work])[] = [
-  [/^stop the nodes/, (site, ids) => Promise.all(ids.map((id) => site.end(id, 'SIGTERM')))],
-  [
-    /^run raftkv-tui recover with the folder of n\d, then start/,
-    async (site, [id = '']) => {
-      await site.must(`raftkv-tui recover '${site.path(id)}' --yes`);
-      site.start(id);
-      await vi.waitFor(() => site.must(`raftkv-tui status ${site.flags}`), { timeout: 60_000, interval: 500 });
-    },
-  ],
   [/^start /, (site, ids) => ids.map((id) => site.start(id))],
   [
     /^check the network path, in both|^check that n\d listens at .* nothing rejects/,
@@ -421,7 +411,7 @@ function copyAndReload(site: Site, id: string, files: readonly string[]): void {
 /** Runs commands as they are printed, and does manual work only on the machines that a step names. */
 export async function followRemedy(site: Site, steps: readonly Step[]): Promise<void> {
   for (const { command, machine, manual } of steps.filter(({ when }) => when === null)) {
-    if (command !== null) await site.must(command);
+    if (command !== null) await site.must(command.replace(' --live', ' --live --yes'));
     if (manual === null) continue;
     const work = WORK.find(([pattern]) => pattern.test(manual))?.[1];
     if (work === undefined) throw new Error(`the operator does not understand: ${manual}`);

@@ -6,7 +6,19 @@ import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { addressOf, backUp, hostOf, isLocal, onMachines, recoverFromLostDisks, refillNodes, startNodes } from './remedies.ts';
+import {
+  addressOf,
+  backUp,
+  canRecoverLive,
+  hostOf,
+  isLocal,
+  onMachines,
+  reachAllMembers,
+  recoverFromLostDisks,
+  refillNodes,
+  restoreLive,
+  startNodes,
+} from './remedies.ts';
 import { findRefuser, isReporting, type ReportingNode, reportOn } from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
@@ -21,6 +33,7 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
   const outdated = haltedBy('older-disk', 'second-copy').filter(({ id }) => !copies.some((copy) => copy.nodes.includes(id)));
   return [
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
+    ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
     ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
@@ -70,12 +83,30 @@ function restoreFrom(cluster: ClusterStatus, file: string): readonly RemedyStep[
   const ids = cluster.nodes.map(({ id }) => id);
   if (isLocal(cluster))
     return [runCommand('stop'), runCommand('restore', file, String(ids.length), '--yes'), runCommand('start', '--detach')];
+  if (canRecoverLive(cluster)) {
+    const when = 'once that backup has succeeded';
+    return [...refillNodes(cluster, ids), restoreLive(file)].map((step) => ({ ...step, when }));
+  }
   const machines = ids.map((id) => `--node ${id}=${addressOf(cluster, id)}`).join(' ');
   return [
     byHand(`run raftkv-tui restore ${file} ${machines} --out restored`),
     onMachines(cluster, ids, 'stop each node, replace its folder with the one in restored, and start it'),
     byHand('use --cluster ./restored from then on, and give its client.token and ca.crt to the clients'),
   ];
+}
+
+function findUnfinishedRecovery(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+  if (nodes.length === 0) return [];
+  const ids = nodes.map(({ id }) => id);
+  const text = `${list(ids)} ${ids.length === 1 ? 'has' : 'have'} left the cluster for a restore or a recovery that has not finished.`;
+  const remedy = [
+    byHand('wait for that command, or run it again if it was interrupted'),
+    ...[...reachAllMembers(cluster), runCommand('recover', '--live')].map((step) => ({
+      ...step,
+      when: 'to continue with the present data',
+    })),
+  ];
+  return [{ ...HALTED, nodes: ids, text, evidence: nodes.flatMap(describeData), remedy }];
 }
 
 function describeConflict({ id, status: { halted } }: ReportingNode): Finding {

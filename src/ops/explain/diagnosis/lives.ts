@@ -2,7 +2,7 @@
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
-import { backUp, onMachines } from './remedies.ts';
+import { backUp, canRecoverLive, onMachines, restoreLive } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
@@ -26,9 +26,12 @@ export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
   const text = `The data of ${list(ids)} began from empty disks, and are not the store that ${operatorDir} has used.`;
   const refill = { ...byHand('stop the node, move its data folder aside, and start it again'), when: 'if it has no such volume' };
   const accept = { ...byHand(`delete ${operatorDir}/life.json`), when: 'if the new store is intended' };
+  const restore = canRecoverLive(cluster)
+    ? [{ ...restoreLive(), when: 'if the volumes are lost, and the new store has no keys' }]
+    : [];
   const [newest] = nodes.filter(({ id }) => ids.includes(id)).toSorted((a, b) => b.status.revision - a.status.revision);
   const rescue = newest?.status.keys ? [{ ...backUp(newest.id), when: 'if you need what was written to the empty store' }] : [];
-  const remedy = [...rescue, onMachines(cluster, ids, remount), ...(lives.has(expectedLife) ? [refill] : []), accept];
+  const remedy = [...rescue, onMachines(cluster, ids, remount), ...(lives.has(expectedLife) ? [refill] : restore), accept];
   return [{ ...finding, nodes: ids, text, remedy }];
 }
 

@@ -5,10 +5,12 @@ import { formatAge } from '../../../base/text/duration.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isPeerSilent, type MemberStatus, type PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { withoutTlsHint } from '../node-texts.ts';
+import { reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
 import { describeName } from './names.ts';
 import { addressOf } from './remedies.ts';
 import { isReporting } from './reports.ts';
+
+const NOTED_QUEUE_BYTES = 4_096;
 
 export interface MemberReport {
   readonly id: string;
@@ -41,13 +43,14 @@ function describeState(node: ObservedNode): string {
 /** Each member opens its own connection to each peer. */
 function describeLink(link: PeerConnectionStatus): string {
   const { answer, breaks, connected, failure, incomingIp, peer, queuedBytes, refusal, rttMs, silentMs } = link;
+  if (reachesHaltedPeer(link)) return `to ${peer}: refused, because that node has halted`;
   const outgoing = [
     connected
       ? `connected${rttMs === null ? '' : `, ${rttMs.toFixed(1)} ms`}`
       : `fails: ${withoutTlsHint(failure ?? 'no answer yet')}`,
     ...(refusal === undefined ? [] : [`last refused with "${refusal}"`]),
     ...(answer === undefined ? [] : [answer.text]),
-    ...(queuedBytes === 0 ? [] : [`${formatByteSize(queuedBytes)} unsent`]),
+    ...(queuedBytes < NOTED_QUEUE_BYTES ? [] : [`${formatByteSize(queuedBytes)} unsent`]),
     ...(breaks === undefined ? [] : [describeBreaks(breaks)]),
   ];
   const heard = isPeerSilent(link) ? `nothing for ${formatAge(silentMs ?? 0)}` : 'heard';

@@ -7,7 +7,7 @@ import { platformCommands } from '../../cluster/deployment/platform-commands.ts'
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { isReporting, type ReportingNode } from './reports.ts';
+import { findRefuser, isReporting, type ReportingNode } from './reports.ts';
 
 export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
 
@@ -116,13 +116,33 @@ export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]
   return cluster.deployment?.platform === 'compose' ? [renew] : [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
 }
 
+/** Whether the nodes know `restore --live` and `recover --live`, which came with release 0.6.0. */
+export function canRecoverLive(cluster: ClusterStatus): boolean {
+  const versions = cluster.nodes.filter(isReporting).map(({ status }) => status.version ?? '0.1.0');
+  return !isLocal(cluster) && versions.length > 0 && !versions.some((version) => /^0\.[0-5]\./.test(version));
+}
+
+export const restoreLive = (file = 'FILE'): RemedyStep => runCommand('restore', file, '--live');
+
+/** Only the operator knows whether a silent member is destroyed, so no printed command says so. */
+export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
+  const silent = cluster.nodes.filter((node) => !isReporting(node)).map(({ id }) => id);
+  const text = `start ${joinWithConjunction(silent)}, even with an empty disk; name a member whose machine is gone for good with --destroyed in the next step`;
+  return silent.length === 0 ? [] : [byHand(text)];
+}
+
 /** The last resort when a majority of the logs is lost: continuing from the node with the newest log. */
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [byHand(engine.restore)];
   if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
+  if (canRecoverLive(cluster)) {
+    const hasData = cluster.nodes.some((node) => !isReporting(node) || node.status.lastIndex > 0);
+    return [...reachAllMembers(cluster), hasData ? runCommand('recover', '--live') : restoreLive()];
+  }
   // An old disk may have reached a higher term than the intact one.
-  const refusals = ({ status }: ReportingNode): number => Number(isVerdict(status.halted?.cause));
+  const refusals = ({ id, status }: ReportingNode): number =>
+    Number(isVerdict(status.halted?.cause) || findRefuser(cluster, id) !== undefined);
   const [best] = cluster.nodes
     .filter(isReporting)
     .sort(

@@ -29,3 +29,24 @@ it("counts a peer's short runs until one lasts", () => {
   runFor('d', 60_000);
   expect(monitor.describe(LINK)).toEqual({});
 });
+
+it('counts the breaks of the last ten minutes, but none that a restart of the peer explains', () => {
+  const monitor = new LinkMonitor();
+  monitor.noteBreak(peer, 'closed');
+  monitor.noteProcess(peer, 'new');
+  for (const why of ['closed', 'dropped']) monitor.noteBreak(peer, why);
+  expect(monitor.describe(LINK).breaks).toEqual({ count: 2, last: { agoMs: 0, text: 'dropped' } });
+  vi.advanceTimersByTime(600_001);
+  expect(monitor.describe(LINK)).toEqual({});
+});
+
+it('keeps a failed start only while the peer is not connected', () => {
+  const monitor = new LinkMonitor();
+  monitor.noteFailedStart(peer, 'an earlier error');
+  const close = monitor.noteIncoming(peer, '10.0.0.2');
+  monitor.noteFailedStart(peer, 'of a second process');
+  expect(monitor.describe(LINK)).toEqual({ incomingIp: '10.0.0.2' });
+  close();
+  monitor.noteFailedStart(peer, 'EACCES');
+  expect(monitor.describe(LINK)).toEqual({ failedStart: { agoMs: 0, text: 'EACCES' } });
+});
