@@ -1,0 +1,116 @@
+/** install.sh, which installs a node as a service. The program on the machine may be an older release than the one that wrote it. */
+import { CONFIG_DIR, DATA_DIR, REWRITTEN, STATE_DIR, UNIT_FILE } from './layout.ts';
+
+export const NODE_ARGUMENTS = `node --config ${CONFIG_DIR}/node.json`;
+
+/**
+ * Reads `status --json`, and prints what is wrong with this machine's node. A restored log begins at a high index, so a node whose
+ * log ends before that index does not have the restored data.
+ */
+const FIND_PROBLEM = `
+  const { id } = require("./node.json");
+  const own = JSON.parse(fs.readFileSync(0, "utf8") || "{}").nodes?.find((node) => node.id === id);
+  if (!own?.role) console.log("it does not answer");
+  else if (own.lastIndex < Number(process.argv[1])) console.log("it lacks the restored data");
+  else if (own.halted) console.log("it has halted");
+`;
+
+export const INSTALL_SCRIPT = `#!/bin/sh
+# Installs the node of this folder as the service raftkv, or updates its files. It never replaces data. Run it as root.
+${REWRITTEN}
+set -eu
+cd "$(dirname "$0")"
+fail() { echo "$*" >&2; exit 1; }
+[ "$(id -u)" = 0 ] || fail "Run this script as root: sudo sh $0"
+
+id raftkv >/dev/null 2>&1 || useradd --system --user-group --home-dir /nonexistent --shell /usr/sbin/nologin raftkv
+as_raftkv() { (cd / && setpriv --reuid raftkv --regid raftkv --init-groups env -i "$@"); }
+can_run() { as_raftkv "$1" "$2" --version >/dev/null 2>&1; }
+
+# The unit names the Node and the program that wrote it. If this machine has them elsewhere, the installed unit names those.
+unit=$(cat raftkv.service)
+eval "set -- $(sed -n 's/^ExecStart=//p' raftkv.service)"
+if ! can_run "$1" "$2"; then
+  set -- "$(command -v node)" "$(command -v raftkv-tui)"
+  can_run "$1" "$2" || fail "The user raftkv cannot run raftkv-tui. Install it and Node 22.12 or newer for all users."
+  unit=$(sed "s|^ExecStart=.*|ExecStart=$1 $2 ${NODE_ARGUMENTS}|" raftkv.service)
+fi
+
+identity() { "$1" -p 'const { id, clusterId } = require(process.argv[1]); id + " of the cluster " + clusterId' "$2"; }
+new=$(identity "$1" ./node.json)
+# A damaged node.json is replaced. The node itself refuses the data of another node.
+old=$(identity "$1" ${CONFIG_DIR}/node.json 2>/dev/null) || old=$new
+[ "$old" = "$new" ] ||
+  fail "Nothing was changed: this machine has $old, not $new. To replace it, stop the service, and move ${CONFIG_DIR} and ${DATA_DIR} aside."
+systemctl is-active --quiet raftkv && was_running=true || was_running=false
+
+# Only the folders of a restored cluster bring data.
+restored_index=0
+if [ -n "$(ls -A data 2>/dev/null)" ]; then
+  found=$("$1" "$2" inspect data --json) || fail "Nothing was changed: $PWD/data is damaged. Copy the folder again."
+  restored_index=$("$1" -p 'String(JSON.parse(process.argv[1]).log.last)' "$found")
+  # The service would mount the volume over the copy.
+  for dir in ${STATE_DIR} ${DATA_DIR}; do
+    if findmnt --fstab --mountpoint $dir >/dev/null 2>&1 && ! mountpoint -q $dir; then
+      fail "Nothing was changed: /etc/fstab has a volume for $dir, which is not mounted. First run: sudo mount $dir"
+    fi
+  done
+fi
+
+is_changed=false
+# The order of the fields does not matter.
+"$1" -e 'assert.deepStrictEqual(require("./node.json"), require("${CONFIG_DIR}/node.json"))' 2>/dev/null || is_changed=true
+printf '%s\\n' "$unit" | cmp -s - ${UNIT_FILE} || is_changed=true
+install -d -o raftkv -g raftkv -m 700 ${CONFIG_DIR}
+for file in *.json *.token *.crt *.key; do
+  cmp -s "$file" "${CONFIG_DIR}/$file" || install -o raftkv -g raftkv -m 600 "$file" ${CONFIG_DIR}/
+done
+
+# The copy is made inside the data folder, which may be a mount point.
+if [ "$restored_index" != 0 ] && ! $was_running && [ -z "$(ls -A -I lost+found -I '.*' ${DATA_DIR}/ 2>/dev/null)" ]; then
+  install -d -o raftkv -g raftkv -m 700 ${DATA_DIR}
+  copy=${DATA_DIR}/.new
+  rm -rf $copy
+  cp -R data $copy
+  chown -R raftkv:raftkv $copy
+  chmod -R go= $copy
+  sync -f $copy
+  mv $copy/* ${DATA_DIR}/
+  rm -r $copy
+  sync -f ${DATA_DIR}/
+fi
+
+(umask 022 && printf '%s\\n' "$unit" >${UNIT_FILE})
+systemctl daemon-reload
+if $was_running; then
+  # A start runs this check by itself. Releases without it exit with another code.
+  found=$(as_raftkv "$1" "$2" ${NODE_ARGUMENTS} --check 2>&1) || [ $? != 78 ] ||
+    fail "The files of $new are installed, but it could not start again with them: $found"
+elif ! systemctl enable --quiet --now raftkv; then
+  fail "$new did not start. Its log ends with: $(journalctl -u raftkv -o cat -n 10)"
+fi
+
+if ! $was_running || [ "$restored_index" != 0 ]; then
+  for pause in 0 1 2 2; do
+    sleep $pause
+    problem=$("$1" "$2" status --json --cluster ${CONFIG_DIR} 2>/dev/null | "$1" -e '${FIND_PROBLEM}' "$restored_index")
+    [ -n "$problem" ] || break
+  done
+  case $problem in
+    '') ;;
+    *restored*)
+      # Several such nodes would serve an empty store.
+      $was_running || systemctl disable --quiet --now raftkv
+      fail "$new lacks the restored data: ${DATA_DIR} has other files, or a volume was mounted over it. With the service stopped, move those files aside, and run this script again." ;;
+    *) fail "$new is installed with the data in ${DATA_DIR}, but $problem. See: sudo raftkv-tui doctor --cluster ${CONFIG_DIR}" ;;
+  esac
+fi
+
+if ! $was_running; then
+  echo "Started $new."
+elif $is_changed; then
+  echo "Updated $new. Its settings apply after: sudo systemctl restart raftkv"
+else
+  echo "Updated $new."
+fi
+`;
