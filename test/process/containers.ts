@@ -10,13 +10,20 @@ import { basename, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { vi } from 'vitest';
 import { ROOT } from '../docs/pages.ts';
-import { Network } from './network.ts';
+import { DESK, Network } from './network.ts';
 import { createSystem, PACKAGE_DIR, SYSTEM_PATH } from './sandbox.ts';
 
 const DOCKERFILE = readFileSync(join(ROOT, 'Dockerfile'), 'utf8');
 const fromImage = (pattern: RegExp): readonly string[] => [...DOCKERFILE.matchAll(pattern)].at(-1)?.slice(1) ?? [];
 export const ENTRYPOINT: readonly string[] = JSON.parse(fromImage(/^ENTRYPOINT (.*)$/gm).join());
+export const rk = (line: string): readonly string[] => [...ENTRYPOINT, ...line.split(' ')];
+
+export const sh = async (line: string, cwd?: string): Promise<string> =>
+  (await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line], { cwd })).stdout;
+export const untilSuccess = (attempt: () => Promise<unknown>, interval = 200): Promise<unknown> =>
+  vi.waitFor(attempt, { interval, timeout: 60_000 });
 
 export interface Container {
   /** The network namespace. */
@@ -42,6 +49,21 @@ export class Containers {
   constructor(machines: readonly string[]) {
     this.network = new Network(basename(this.root), machines);
     this.network.open();
+  }
+
+  /** The operator's own computer, which resolves none of the cluster's names. */
+  get desk(): Container {
+    const mounts = [`${this.volume('desk', 1500, 1500, 0o700)}:/desk`];
+    return { machine: DESK, names: {}, user: '1500:1500', groups: [], mounts, workingDir: '/desk', command: [] };
+  }
+
+  /** Forwards each port from the desk's loopback address to a machine, as a container engine and kubectl do. */
+  forward(machines: Readonly<Record<number, string>>): Promise<void> {
+    const servers = Object.entries(machines).map(([port, machine]) => {
+      const relay = `stream.pipeline(near, net.connect(${port}, '${this.network.address(machine)}'), near, () => {})`;
+      return `net.createServer((near) => ${relay}).listen(${port}, '127.0.0.1');`;
+    });
+    return this.start({ ...this.desk, command: ['node', '-e', servers.join('')] });
   }
 
   /** Returns the path of a folder, which is created with this owner and mode if it is new. */

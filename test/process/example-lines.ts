@@ -17,9 +17,8 @@ const HAS_ETCD = ['etcd', 'etcdctl'].every(isInstalled);
 /** The lines that never run here, with the reason. A pattern for this program matches one line only. */
 export const NOT_RUN: Table<string> = [
   [/^np[mx] /, 'It builds or installs the program. install.test.ts and the tours do that.'],
-  [/^(docker|kubectl|cd dev$)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
-  [/^raftkv-tui backup .* --url wss:\/\/localhost:7000 /, 'It needs a port that kubectl forwards.'],
-  [/^raftkv-tui member add kv-3=/, 'It needs a port that kubectl forwards.'],
+  [/^(docker|kubectl|kv\b)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
+  [/^raftkv-tui status --cluster \.\/dev$/, 'It needs the containers of containers.test.ts.'],
   [/^raftkv-tui explore -- python3 examples\//, 'It needs python3-etcd3. explore.test.ts runs it.'],
   [/^raftkv-tui explore --driver .* examples\/explore-service/, 'It needs python3-etcd3gw. explore.test.ts runs it.'],
   [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],

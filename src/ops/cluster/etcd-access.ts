@@ -1,9 +1,11 @@
 /** The access data for a client of etcd's API: its endpoints, and a certificate. */
+
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { NodeConfig } from '../../store/node/config/config.ts';
 import { belongTogether } from '../../store/node/config/load-config.ts';
+import { usesPublishedPorts } from './deployment/published-ports.ts';
 import { type CertificateWithKey, isSignedBy, issueClientCertificate } from './files/certificates.ts';
 import { etcdApiFolder } from './files/etcd-api.ts';
 import { parseJsonFileTextOrNull } from './files/file-schemas.ts';
@@ -38,12 +40,15 @@ export async function findEtcdAccess(which: ClusterSelector): Promise<EtcdAccess
 
 async function folderAccess(dir: string): Promise<EtcdAccess> {
   const endpoints: string[] = [];
+  const published = (await usesPublishedPorts(dir)) && { host: '127.0.0.1' };
   for (const member of (await readConnectionConfig(dir)).members) {
     const api = parseJsonFileTextOrNull(NodeConfig, (await read(operatorFolderPaths.config(dir, member.id))) ?? '')?.etcdApi;
     if (api === undefined) continue;
-    endpoints.push(api.url === undefined ? formatHostAndPort({ ...machineOf(member), port: api.port }) : new URL(api.url).host);
+    endpoints.push(
+      api.url === undefined ? formatHostAndPort({ ...machineOf(member), ...published, port: api.port }) : new URL(api.url).host,
+    );
   }
-  if (endpoints.length > 0) return { endpoints, authorityDir: dir };
+  if (endpoints.length > 0) return { endpoints: [...new Set(endpoints)], authorityDir: dir };
   throw new ClusterError(
     `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to settings in its access.json, and run ` +
       `raftkv-tui sync --cluster ${quoteForPosixShell(dir)}. Then copy each node.json to its machine, and restart the nodes.`,

@@ -135,7 +135,11 @@ export async function readUrlAccess(
   const ca = options.caFile === undefined ? null : editedText(await readFile(options.caFile));
   const adminToken = options.adminTokenFile === undefined ? token : readTokenFile(options.adminTokenFile);
   const deployment = options.operatorDir === undefined ? undefined : await findDeployment(options.operatorDir);
-  return { urls, token, adminToken, ca, dial: dialNode, deployment };
+  const dial =
+    options.operatorDir === undefined
+      ? dialNode
+      : await (await import('./deployment/published-ports.ts')).createFolderDialer(options.operatorDir);
+  return { urls, token, adminToken, ca, dial, deployment };
 }
 
 /** It only shapes the remedies, so a damaged file must not stop a command. */

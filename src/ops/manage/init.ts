@@ -4,7 +4,7 @@ import { basename, relative, resolve } from 'node:path';
 import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { composeMachines } from '../cluster/deployment/compose.ts';
+import { composeMachines, createProjectName } from '../cluster/deployment/compose.ts';
 import { applyCommands, describeImageBuild } from '../cluster/deployment/deployment.ts';
 import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
 import type { Deployment } from '../cluster/deployment/platform.ts';
@@ -43,7 +43,8 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
   return 0;
 }
 
-function refuseMisplacedFlags({ for: platform, image, namespace, node, nodes }: InitFlags): void {
+function refuseMisplacedFlags({ for: platform, image, namespace, node, nodes, rootless }: InitFlags): void {
+  if (rootless && platform !== 'compose') throw new UsageError('--rootless needs --for compose');
   if (namespace !== null && platform !== 'kubernetes') throw new UsageError('--namespace needs --for kubernetes');
   if (platform === null || platform === 'systemd') {
     if (image !== null) throw new UsageError('--image needs --for compose or --for kubernetes');
@@ -62,13 +63,16 @@ function placeNodes(flags: InitFlags, name: string): Placement {
   if (flags.for === 'kubernetes') {
     const set = { name, namespace: flags.namespace ?? 'default' };
     return {
-      deployment: { platform: 'kubernetes', namespace: set.namespace },
+      deployment: { platform: 'kubernetes', namespace: set.namespace, fixedTemplate: true },
       machines: podAddresses(set, count),
       hostNames: [...new Set([...serviceNames(set), ...hostNames])],
     };
   }
   return {
-    deployment: flags.for === null ? null : { platform: flags.for },
+    deployment:
+      flags.for === null
+        ? null
+        : { platform: flags.for, ...(flags.for === 'compose' && { project: createProjectName(name), rootless: flags.rootless }) },
     machines: flags.node.length === 0 ? composeMachines(count) : parseMachineAddresses(flags.node),
     hostNames,
   };

@@ -12,15 +12,23 @@ import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts'
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
-export async function runSync({ io, globals, args }: CliCommandInvocation): Promise<number> {
+export async function runSync({ io, globals, args, flags }: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
-  const live = await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
-  const { access, notes, write } = await planFolderUpdate(dir, live.access, { copiesTokens: true, statuses: live.statuses });
+  if (flags.offline && args.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out the node' });
+  const live = flags.offline
+    ? { access: await readConnectionConfig(dir), statuses: [] }
+    : await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
+  const learners = live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
+  const { access, notes, write } = await planFolderUpdate(dir, live.access, {
+    copiesTokens: true,
+    statuses: live.statuses,
+    learners,
+  });
   await write();
   const { quotaBytes } = access.settings;
   const quota = quotaBytes === undefined ? 'no quota' : `quota ${formatByteSize(quotaBytes)}`;
   const lines = [
-    `${dir} is up to date: cluster ${access.clusterId}, ${quota}`,
+    `${dir} ${flags.offline ? 'was updated without asking the nodes' : 'is up to date'}: cluster ${access.clusterId}, ${quota}`,
     ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
     ...notes,
   ];

@@ -136,7 +136,7 @@ async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name
 async function deliver({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
   if (file === null)
     return [
-      `The nodes do not know this yet. Next, once the cluster is running: raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
+      `The nodes do not know this yet. Next (with --offline if they are not running): raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
     ];
   const running = (await findMemberProcesses(dir, file)).filter(({ state }) => state === 'up' || state === 'paused');
   const loaded = await Promise.all(

@@ -2,8 +2,6 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { planFolderUpdate } from '../../../src/ops/cluster/files/folder-update.ts';
-import { readConnectionConfig } from '../../../src/ops/cluster/files/operator-folder.ts';
 import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { cli } from '../../cli/fake-io.ts';
 
@@ -18,7 +16,7 @@ afterEach(() => rmSync(join(dir, '..'), { recursive: true }));
 
 /** Returns the added tokens that the node would accept after `sync`. */
 async function sync() {
-  await (await planFolderUpdate(dir, await readConnectionConfig(dir), { copiesTokens: true })).write();
+  expect((await cli(['sync', '--offline', '--cluster', dir])).out).toContain('without asking the nodes');
   return (await loadNodeConfig(join(dir, 'kv-0', 'node.json'))).accessTokens.filter(({ name, role }) => name !== role);
 }
 
@@ -31,7 +29,7 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
   ];
   expect(await sync()).toMatchObject([{ name: 'full' }, { name: 'billing', token: added, limits: { rules } }]);
   expect(readFileSync(join(dir, 'client.token'), 'utf8')).not.toContain(added);
-  expect(readFileSync(join(dir, 'kustomization.yaml'), 'utf8')).toContain('path: kv-0/limited.token');
+  expect(readFileSync(join(dir, 'kustomization.yaml'), 'utf8')).toContain('- limited.token');
   const fingerprint = expect.stringMatching(/^\w{12}$/);
   expect(JSON.parse((await token('ls', '--json')).out).tokens).toContainEqual({
     name: 'billing',
@@ -43,10 +41,10 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
   expect(await sync()).toEqual([]);
 });
 
-it('says that an empty prefix means all keys, and that sync needs a running cluster', async () => {
+it('says that an empty prefix means all keys, and how to sync before the first start', async () => {
   const { err } = await token('add', 'billing', '--write', '');
   expect(err).toContain('which may write all keys');
-  expect(err).toContain('once the cluster is running');
+  expect(err).toContain('--offline');
   expect((await token('ls')).out).toContain('write all keys');
 });
 

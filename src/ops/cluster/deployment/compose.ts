@@ -1,4 +1,5 @@
 /** A Compose file with a service for each node, and one that runs the operator's commands inside their network. */
+import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
@@ -13,6 +14,7 @@ import {
   STATE_DIR,
   yaml,
 } from './layout.ts';
+import type { DeploymentOn } from './platform.ts';
 
 const FIRST_PORT = 7001;
 const OPERATOR = 'operator';
@@ -24,7 +26,15 @@ export function composeMachines(count: number): readonly MachineAddress[] {
   return Array.from({ length: count }, (_, at) => ({ id: `n${at + 1}`, host: `n${at + 1}`, port: FIRST_PORT + at }));
 }
 
-export function composeFiles({ configs, image }: DeploymentPlan): readonly DeploymentFile[] {
+/** By default, Compose names the volumes after the folder, so two folders of one name would share them. */
+export function createProjectName(clusterName: string): string {
+  return `raftkv-${clusterName.toLowerCase().replace(/[^a-z0-9]+/g, '-')}-${randomBytes(3).toString('hex')}`;
+}
+
+export function composeFiles(
+  { configs, image }: DeploymentPlan,
+  { project, rootless }: DeploymentOn<'compose'>,
+): readonly DeploymentFile[] {
   const text = `${REWRITTEN}
 # Set the image in .env, and make other changes in compose.override.yaml.
 x-container: &container
@@ -36,6 +46,7 @@ x-container: &container
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
+# The option z of a mount lets containers read it under SELinux.
 services:
 ${configs.map((config) => nodeService(config, configs)).join('\n')}
   # docker compose run --rm ${OPERATOR} status
@@ -45,14 +56,15 @@ ${configs.map((config) => nodeService(config, configs)).join('\n')}
     entrypoint: ["raftkv-tui", "--cluster", "${OPERATOR_MOUNT}"]
     command: ["status"]
     working_dir: ${OPERATOR_MOUNT}
-    volumes: [".:${OPERATOR_MOUNT}"]
+    volumes: [".:${OPERATOR_MOUNT}:z"]
 
 volumes:
 ${configs.map(({ id }) => `  ${id}-data:\n`).join('')}`;
+  const projectLines = `# The volumes are named after the project, so another name selects empty ones.\nCOMPOSE_PROJECT_NAME=${project}\n`;
   const variables = `RAFTKV_IMAGE=${image}
-# The owner of this folder, since no other user can read its secrets.
-RAFTKV_USER=${process.getuid?.()}:${process.getgid?.()}
-`;
+# The owner of this folder, since no other user can read its secrets. With rootless Docker or Podman, that is 0:0.
+RAFTKV_USER=${rootless === true ? '0:0' : `${process.getuid?.()}:${process.getgid?.()}`}
+${project === undefined ? '' : projectLines}`;
   return [
     { path: 'compose.yaml', text, isEditable: false },
     { path: '.env', text: variables, isEditable: true },
@@ -79,7 +91,7 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[]): string {
       default:
         aliases: ${yaml([host, ...hostNames.filter((name) => isIP(name.replace(/^\[|\]$/g, '')) === 0)])}
     ports: ${yaml(published.map((port) => `127.0.0.1:${port}:${port}`))}
-    volumes: ${yaml([`./${id}:${CONFIG_DIR}:ro`, `${id}-data:${STATE_DIR}`])}
+    volumes: ${yaml([`./${id}:${CONFIG_DIR}:ro,z`, `${id}-data:${STATE_DIR}`])}
     ulimits:
       nofile: ${OPEN_FILES}
     healthcheck:

@@ -11,8 +11,9 @@ import { operatorFolderPaths } from '../files/operator-folder.ts';
 import { readPrivateFile } from '../files/private-files.ts';
 import { composeFiles, OPERATOR_MOUNT } from './compose.ts';
 import { kubernetesFiles } from './kubernetes.ts';
-import type { DeploymentFile } from './layout.ts';
+import { DATA_DIR, type DeploymentFile } from './layout.ts';
 import { Deployment } from './platform.ts';
+import { podOf } from './pod-names.ts';
 import { systemdFiles } from './systemd.ts';
 
 const COMPOSE_UP = 'docker compose up --detach --remove-orphans';
@@ -28,6 +29,12 @@ export async function readDeployment(dir: string): Promise<Deployment | null> {
 /** Containers mount the node's folder read-only, so the node cannot write members.json there by itself. */
 export const isInContainers = (deployment: Deployment | null): boolean =>
   deployment !== null && deployment.platform !== 'systemd';
+
+/** Kubernetes keeps the volume of a removed pod. A later member in that pod has a folder of its own there, and never opens the old one. */
+export function dataDirOf(deployment: Deployment | null, id: string): string {
+  if (deployment === null) return 'data';
+  return deployment.platform === 'kubernetes' && podOf(id) !== id ? `${DATA_DIR}-${id}` : DATA_DIR;
+}
 
 const defaultImage = (): string => `raftkv-tui:${readProgramVersion()}`;
 
@@ -51,8 +58,8 @@ export function deploymentFiles(
   }: { readonly image?: string | undefined; readonly hasLimitedTokens?: boolean },
 ): readonly DeploymentFile[] {
   if (deployment === null) return [];
-  if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment.namespace, hasLimitedTokens);
-  return deployment.platform === 'compose' ? composeFiles({ configs, image }) : systemdFiles({ configs, image });
+  if (deployment.platform === 'kubernetes') return kubernetesFiles({ configs, image }, deployment, hasLimitedTokens);
+  return deployment.platform === 'compose' ? composeFiles({ configs, image }, deployment) : systemdFiles({ configs, image });
 }
 
 /** How new tokens and certificates in `dir` reach the running nodes; null if the operator copies them by hand. */
@@ -71,4 +78,10 @@ export function applyCommands(deployment: Deployment, dir: string, machines: rea
     const copy = `scp -r ${quote(`${dir}/${id}`)} ${host.includes(':') ? `[${host}]` : host}:`;
     return `${copy} && ssh ${host} 'sudo sh ${id}/install.sh && rm -r ${id}'`;
   });
+}
+
+/** The command line that stops a removed member for good. Its data stay. */
+export function retireCommand(deployment: Deployment, dir: string, { host }: MachineAddress): string {
+  if (deployment.platform === 'systemd') return `ssh ${host} sudo systemctl disable --now raftkv`;
+  return applyCommands(deployment, dir, []).join();
 }

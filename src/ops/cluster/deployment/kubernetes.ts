@@ -1,14 +1,22 @@
 /**
  * The objects for Kubernetes. kubernetes.yaml is written once, and belongs to the operator. kustomization.yaml adds what depends on
- * the members: the number of pods, and a Secret that `kubectl apply -k` builds from the files of the operator's folder.
+ * the members: the number of pods, the disruption budget, and a Secret that `kubectl apply -k` builds from the operator's folder.
+ *
+ * A change of the pod template restarts every pod. So the template lists the files of all pods that a cluster can have, and marks
+ * them as optional. The kubelet mounts those that the Secret has.
  */
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import { majority } from '../../../base/majority.ts';
 import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { CONFIG_DIR, type DeploymentFile, type DeploymentPlan, IMAGE_UID, REWRITTEN, STATE_DIR, yaml } from './layout.ts';
+import type { DeploymentOn } from './platform.ts';
+import { podOf } from './pod-names.ts';
+
+type Members = NodeConfig['members'];
 
 const PORT = 7000;
 const MIB = 2 ** 20;
@@ -44,41 +52,75 @@ export function serviceNames({ name, namespace }: StatefulSetName): readonly str
 
 export function kubernetesFiles(
   { configs, image }: DeploymentPlan,
-  namespace: string,
+  deployment: DeploymentOn<'kubernetes'>,
   hasLimitedTokens: boolean,
 ): readonly DeploymentFile[] {
   const [config] = configs;
   if (config === undefined) return [];
-  const set = { name: config.clusterName, namespace };
-  const sharedFiles = hasLimitedTokens ? [...SHARED_FILES, LIMITED_TOKEN_FILE] : SHARED_FILES;
+  const set = { name: config.clusterName, namespace: deployment.namespace };
   return [
     { path: 'kubernetes.yaml', text: objects(set, config, image), isEditable: true },
-    { path: 'kustomization.yaml', text: kustomization(set, config, sharedFiles), isEditable: false },
+    { path: 'kustomization.yaml', text: kustomization(set, config, deployment, hasLimitedTokens), isEditable: false },
   ];
 }
 
-/** Returns the number of the first pod. Throws unless the members are exactly the pods of one StatefulSet. */
-function firstOrdinal(set: StatefulSetName, members: NodeConfig['members']): number {
-  const ordinals = members.flatMap(({ id }) => /-(\d+)$/.exec(id)?.[1] ?? []).map(Number);
+const formatPod = (machine: MachineAddress): string => `${podOf(machine.id)}=${formatHostAndPort(machine)}`;
+
+/** The pods from that of the first member to that of the last. `vacant` has the addresses of those without a member. */
+function spanOf(
+  set: StatefulSetName,
+  members: Members,
+): { first: number; pods: readonly MachineAddress[]; vacant: readonly string[] } {
+  const ordinals = members.flatMap(({ id }) => /-(\d{1,4})$/.exec(podOf(id))?.[1] ?? []).map(Number);
   const first = ordinals.length === 0 ? 0 : Math.min(...ordinals);
-  const format = (machine: MachineAddress): string => `${machine.id}=${formatHostAndPort(machine)}`;
-  const present = members.map(machineOf).map(format);
-  const pods = podAddresses(set, members.length, first).map(format);
-  const missing = pods.find((pod) => !present.includes(pod));
-  if (missing === undefined) return first;
-  throw new ClusterError(
-    `Nothing was changed: the members must be pods with consecutive numbers, and ${missing} would be missing. ` +
-      'Add the pod after the last one, or remove the first one.',
-  );
+  const pods = podAddresses(set, Math.max(members.length, ...ordinals.map((ordinal) => ordinal - first + 1)), first);
+  const present = members.map(machineOf).map(formatPod);
+  return { first, pods, vacant: pods.map(formatPod).filter((pod) => !present.includes(pod)) };
 }
 
-function kustomization(set: StatefulSetName, { members }: NodeConfig, sharedFiles: readonly string[]): string {
+/** Throws a ClusterError unless the StatefulSet can follow a member change. Gaps that a recovery has left may stay. */
+export function assertPodsFit(
+  name: string,
+  { fixedTemplate, namespace }: DeploymentOn<'kubernetes'>,
+  before: Members,
+  after: Members,
+): void {
+  const { first, pods, vacant } = spanOf({ name, namespace }, after);
+  const areAllPods = pods.length - vacant.length === after.length;
+  const allowed = areAllPods ? spanOf({ name, namespace }, before).vacant : [];
+  const missing = vacant.find((pod) => !allowed.includes(pod));
+  if (missing !== undefined)
+    throw new ClusterError(
+      `Nothing was changed: the members must be pods with consecutive numbers, and ${missing} would be missing. ` +
+        'Add the pod after the last one, or remove the last one.',
+    );
+  if (fixedTemplate === true && first > 0 && first + pods.length > LIMITS.maxNodes)
+    throw new ClusterError(
+      `Nothing was changed: the last possible pod is ${name}-${LIMITS.maxNodes - 1}. Add ${name}-${first - 1} instead.`,
+    );
+}
+
+function kustomization(
+  set: StatefulSetName,
+  { members }: NodeConfig,
+  { fixedTemplate = false, learners = [] }: DeploymentOn<'kubernetes'>,
+  hasLimitedTokens: boolean,
+): string {
   const { name, namespace } = set;
   const ids = members.map(({ id }) => id);
-  const sources = [...sharedFiles, ...ids.flatMap((id) => OWN_FILES.map((file) => `${id}.${file}=${id}/${file}`))];
-  const items = ids.flatMap((id) => [
-    ...sharedFiles.map((file) => `{ key: ${file}, path: ${id}/${file} }`),
-    ...OWN_FILES.map((file) => `{ key: ${id}.${file}, path: ${id}/${file} }`),
+  const { first, pods } = spanOf(set, members);
+  const sharedFiles = (withLimited: boolean): readonly string[] =>
+    withLimited ? [...SHARED_FILES, LIMITED_TOKEN_FILE] : SHARED_FILES;
+  const sources = [
+    ...sharedFiles(hasLimitedTokens),
+    ...ids.flatMap((id) => OWN_FILES.map((file) => `${podOf(id)}.${file}=${id}/${file}`)),
+  ];
+  const mounted = fixedTemplate
+    ? podAddresses(set, Math.max(LIMITS.maxNodes, first + pods.length)).map(({ id }) => id)
+    : ids.map(podOf);
+  const items = mounted.flatMap((pod) => [
+    ...sharedFiles(hasLimitedTokens || fixedTemplate).map((file) => `{ key: ${file}, path: ${pod}/${file} }`),
+    ...OWN_FILES.map((file) => `{ key: ${pod}.${file}, path: ${pod}/${file} }`),
   ]);
   return `${REWRITTEN}
 # Make your own changes in kubernetes.yaml.
@@ -100,16 +142,23 @@ patches:
       metadata:
         name: ${yaml(name)}
       spec:
-        replicas: ${ids.length}
+        replicas: ${pods.length}
         ordinals:
-          start: ${firstOrdinal(set, members)}
+          start: ${first}
         template:
           spec:
             volumes:
               - name: config
-                secret:
+                secret:${fixedTemplate ? '\n                  optional: true' : ''}
                   items:
 ${items.map((item) => `                    - ${item}`).join('\n')}
+${fixedTemplate ? budgetPatch(name, ids.filter((id) => !learners.includes(id)).length) : ''}`;
+}
+
+function budgetPatch(name: string, voters: number): string {
+  return `  - target: { kind: PodDisruptionBudget, name: ${yaml(name)} }
+    patch: |
+      - { op: add, path: /spec/maxUnavailable, value: ${voters - majority(voters)} }
 `;
 }
 
@@ -147,7 +196,10 @@ kind: PodDisruptionBudget
 metadata:
   name: ${name}
 spec:
-  maxUnavailable: ${Math.min(1, members.length - majority(members.length))}
+  # kustomization.yaml keeps this number in step with the members.
+  maxUnavailable: ${members.length - majority(members.length)}
+  # A pod that is not ready must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: ${labels}
 ---

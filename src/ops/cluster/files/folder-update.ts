@@ -12,6 +12,7 @@ import { belongTogether } from '../../../store/node/config/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
+import { assertPodsFit } from '../deployment/kubernetes.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
@@ -38,6 +39,10 @@ export interface UpdateOptions {
   readonly renews?: boolean;
   /** Names to add to `hostNames` of every node. */
   readonly addedNames?: readonly string[];
+  /** The members before a change, which is refused if the platform cannot follow it. */
+  readonly previous?: ConnectionConfig['members'];
+  /** Members that are meant to stay without a vote. */
+  readonly learners?: readonly string[];
 }
 
 type Member = ConnectionConfig['members'][number];
@@ -76,7 +81,7 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
   const settings = await readFolderSettings(dir, wanted, options.statuses ?? []);
   const access = { ...wanted, settings: settings.settings };
   const authority = { ca: await readOperatorFile(paths.authority(dir)), caKey: await read(paths.authorityKey(dir)) };
-  const deployment = await readDeployment(dir);
+  const deployment = planDeployment(await readDeployment(dir), access, options);
   let source: Source = { ...options, ...authority, dir, access, settings, deployment };
   if (options.renews === true) source = { ...source, ca: await renewAuthority(authorityOf(source)) };
   // A new node cannot be started before all other folders know of it.
@@ -93,10 +98,32 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
       const file = join(dir, path);
       if (existsSync(dirname(file)) && !(isEditable && existsSync(file))) await writeIfChanged(file, text);
     }
+    if (deployment !== null) await writeIfChanged(paths.deployment(dir), `${JSON.stringify(deployment)}\n`);
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
-  return { access, deployment, notes: [...settings.notes, ...tokenNotes], write };
+  return { access, deployment, notes: [...settings.notes, ...tokenNotes, ...describeRollout(source)], write };
+}
+
+function planDeployment(
+  found: Deployment | null,
+  { clusterName, members }: ConnectionConfig,
+  { learners = [], previous, statuses = [] }: UpdateOptions,
+): Deployment | null {
+  if (found?.platform !== 'kubernetes') return found;
+  if (previous !== undefined) assertPodsFit(clusterName, found, previous, members);
+  const voters: readonly string[] = statuses.find(({ role }) => role === 'leader')?.configuration.voters ?? [];
+  const known = [...(found.learners ?? []), ...learners];
+  const current = members.map(({ id }) => id).filter((id) => known.includes(id) && !voters.includes(id));
+  return { ...found, learners: current.length === 0 ? undefined : current };
+}
+
+function describeRollout({ deployment, dir, previous }: Source): readonly string[] {
+  if (previous === undefined || deployment?.platform !== 'kubernetes' || deployment.fixedTemplate === true) return [];
+  return [
+    'Applying this folder restarts every pod, so first wait until all members that have a pod are ready.',
+    `To make that the last such restart, add "fixedTemplate": true to ${paths.deployment(dir)}, and run sync --offline before you apply it.`,
+  ];
 }
 
 async function planConfigs(source: Source, members: readonly Member[]): Promise<readonly NodeChange[]> {

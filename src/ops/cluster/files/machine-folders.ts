@@ -12,8 +12,7 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { describeNodeConfigErrors } from '../../../store/node/config/config-errors.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
-import { deploymentFiles, isInContainers } from '../deployment/deployment.ts';
-import { DATA_DIR } from '../deployment/layout.ts';
+import { dataDirOf, deploymentFiles, isInContainers } from '../deployment/deployment.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
@@ -170,7 +169,7 @@ export function nodeConfigOf(
     tls: { certFile: 'node.crt', keyFile: 'node.key', caFile: 'ca.crt' },
     members: [...access.members],
     ...(hostNames.length > 0 && { hostNames: [...hostNames] }),
-    dataDir: deployment === null ? 'data' : DATA_DIR,
+    dataDir: dataDirOf(deployment, machine.id),
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
     ...settings,
     ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, index) } }),

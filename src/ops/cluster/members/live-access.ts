@@ -4,8 +4,8 @@ import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { poll } from '../../../base/wait.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
-import { dialNode } from '../../../client/dial.ts';
 import { isSafeTokenDestination } from '../../../client/leader-finder.ts';
+import { parseRelayPath, relayUrlOf } from '../../../store/net/relay-protocol.ts';
 import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
@@ -57,7 +57,9 @@ export async function readLiveAccess(dir: string, from: Contact | null = null): 
   };
   const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
-  await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, leader)));
+  // A relay does not pass on a peer token.
+  const direct = [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ?? leader;
+  await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, direct)));
   const statuses = responses.map(({ status }) => status);
   return { access: { ...access, clusterId: leader.configuredId ?? leader.clusterId, members: leader.members }, statuses };
 }
@@ -99,8 +101,17 @@ async function survey(dir: string, urls: readonly string[], access: ConnectionCo
     }
   };
   const responses = (await Promise.all(urls.map(visit))).flat();
-  if (responses.length === 0) throw new ClusterError(`No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}`);
-  return responses;
+  const [entry] = responses;
+  if (entry === undefined)
+    throw new ClusterError(
+      `No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}\n` +
+        "To write only the tokens and settings into the nodes' folders, as before the first start, use sync --offline.",
+    );
+  // Behind a forwarded port, only one node can be reached directly.
+  const unreached = entry.members.filter(
+    ({ id }) => id === entry.status.leader && responses.every(({ status }) => status.id !== id),
+  );
+  return [...responses, ...(await Promise.all(unreached.map(({ id }) => visit(relayUrlOf(entry.url, id))))).flat()];
 }
 
 async function queryNode(dir: string, url: string, access: ConnectionConfig): Promise<NodeResponse> {
@@ -155,5 +166,6 @@ async function assertAccepted(dir: string, role: AccessTokenRole, { status, url 
 async function dial(dir: string, role: AccessTokenRole, url: string): Promise<NodeConnection> {
   const token = parseFirstAccessToken(await readOperatorFile(paths.token(dir, role)));
   const ca = await readOperatorFile(paths.authority(dir));
-  return dialNode({ url, token, ca, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} });
+  const { createFolderDialer } = await import('../deployment/published-ports.ts');
+  return (await createFolderDialer(dir))({ url, token, ca, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} });
 }

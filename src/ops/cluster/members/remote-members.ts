@@ -2,12 +2,16 @@
  * Adds, removes and moves members on other machines. The folder for such a machine is created here, and the operator
  * copies it there.
  */
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
+import { nextMemberId, podOf } from '../deployment/pod-names.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
+import type { UpdateOptions } from '../files/folder-update.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';
 import { readLiveAccess } from './live-access.ts';
@@ -51,11 +55,38 @@ async function execute(control: RemoteChangeOptions, action: MembershipChangeAct
 }
 
 async function add(control: RemoteChangeOptions, action: Change<'add-member'>): Promise<string | readonly string[]> {
-  const { address, force, node: id, staysLearner } = action;
-  if (id === null || address === null)
+  const { address, node } = action;
+  if (node === null || address === null)
     throw new ClusterError('Give the name and address of the new node: member add n4=host4:7000');
+  const dir = control.operatorDir;
+  const { readDeployment } = await import('../deployment/deployment.ts');
+  if (dir === null || (await readDeployment(dir))?.platform !== 'kubernetes')
+    return addAs(control, action, { ...address, id: node });
+  const pod = podOf(node);
+  const present = control.nodes().find(({ id }) => podOf(id) === pod);
+  if (present !== undefined) return addAs(control, action, { ...address, id: present.id });
+  // The folders of former members may have been deleted, and the cluster forgets their ids in a recovery. So both are asked.
+  const refused = new Set<string>();
+  for (;;) {
+    const id = nextMemberId(pod, (each) => refused.has(each) || existsSync(resolve(dir, each)));
+    try {
+      const lines = await addAs(control, action, { ...address, id });
+      const note = `The pod ${pod} returns as the member ${id}, because ids are never reused. If its old pod still runs, delete that afterwards.`;
+      return id === pod ? lines : [lines, note].flat();
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.data.reason !== 'former-member') throw error;
+      refused.add(id);
+    }
+  }
+}
+
+async function addAs(
+  control: RemoteChangeOptions,
+  { force, staysLearner }: Change<'add-member'>,
+  { id, ...address }: MachineAddress,
+): Promise<string | readonly string[]> {
   const url = urlOf(control, address);
-  const { members, notes } = await change(control, id, (present) => {
+  const { members, notes } = await change(control, { target: id, learners: staysLearner ? [id] : [] }, (present) => {
     assertFree(present, id, url);
     const same = present.find((member) => member.id === id);
     if (same?.url === url) return { members: present, send: null };
@@ -77,15 +108,23 @@ async function add(control: RemoteChangeOptions, action: Change<'add-member'>): 
   ];
 }
 
-async function remove(control: RemoteChangeOptions, { node: id, force }: Change<'remove-member'>): Promise<string> {
+async function remove(control: RemoteChangeOptions, { node: id, force }: Change<'remove-member'>): Promise<readonly string[]> {
   const listed = control.operatorDir === null ? [] : (await readConnectionConfig(control.operatorDir)).members;
-  await change(control, null, (present) => {
+  const { notes } = await change(control, {}, (present) => {
     const members = present.filter((member) => member.id !== id);
     if (members.length < present.length) return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
     if (listed.some((member) => member.id === id)) return { members, send: null };
     throw new UsageError(`${id} is not a member`, { next: `the members are ${members.map((member) => member.id).join(', ')}` });
   });
-  return `removed ${id}. Stop it if it still runs; its data can then be deleted.`;
+  const commands = await findRetireCommands(
+    control.operatorDir,
+    listed.find((member) => member.id === id),
+  );
+  return [
+    `removed ${id}. Stop it if it still runs; its data can then be deleted.`,
+    ...commands.map((line) => `  ${line}`),
+    ...notes,
+  ];
 }
 
 async function move(control: RemoteChangeOptions, action: Change<'update-member'>): Promise<string> {
@@ -93,7 +132,7 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
   if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
   const former = control.nodes().find((node) => node.id === id)?.url ?? url;
-  const { members: moved } = await change(control, id, (present) => {
+  const { members: moved } = await change(control, { target: id }, (present) => {
     assertFree(present, id, url);
     const members = present.map((member) => (member.id === id ? { id, url } : member));
     return { members, send: () => request(control, 'cluster.updateMember', { id, url, force }) };
@@ -119,7 +158,7 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
  */
 async function change(
   control: RemoteChangeOptions,
-  target: string | null,
+  options: Pick<UpdateOptions, 'target' | 'learners'>,
   plan: (present: Members) => { readonly members: Members; readonly send: (() => Promise<void>) | null },
 ): Promise<{ readonly members: Members; readonly notes: readonly string[] }> {
   const dir = control.operatorDir;
@@ -131,7 +170,11 @@ async function change(
   const { planFolderUpdate } = await import('../files/folder-update.ts');
   const { access, statuses } = await readLiveAccess(dir, await findContact(control, dir));
   const { members, send } = plan(access.members);
-  const { notes, write } = await planFolderUpdate(dir, { ...access, members }, { statuses, ...(target !== null && { target }) });
+  const { notes, write } = await planFolderUpdate(
+    dir,
+    { ...access, members },
+    { ...options, statuses, previous: access.members },
+  );
   await send?.();
   await write();
   return { members, notes };
@@ -143,6 +186,13 @@ async function findApplyCommands(dir: string | null, machine: MachineAddress): P
   const { applyCommands, readDeployment } = await import('../deployment/deployment.ts');
   const deployment = await readDeployment(dir);
   return deployment === null ? [] : applyCommands(deployment, dir, [machine]);
+}
+
+async function findRetireCommands(dir: string | null, member: Members[number] | undefined): Promise<readonly string[]> {
+  if (dir === null || member === undefined) return [];
+  const { readDeployment, retireCommand } = await import('../deployment/deployment.ts');
+  const deployment = await readDeployment(dir);
+  return deployment === null ? [] : [retireCommand(deployment, dir, machineOf(member))];
 }
 
 /** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */

@@ -52,6 +52,7 @@ export const CLUSTER_PROGRAMS = [
       for: flag.choice('also write the files that run the nodes on this platform', ['systemd', 'compose', 'kubernetes']),
       nodes: flag.integer('the number of containers, instead of --node (default 3)', 1, LIMITS.maxNodes),
       image: flag.text('the image of the containers (default: raftkv-tui, tagged with this version)', 'name'),
+      rootless: flag.switch('write the files of Compose for rootless Docker or Podman'),
       namespace: flag.text('the namespace in Kubernetes (default: default)', 'name'),
       hostName: HOST_NAME_FLAG,
       ...NODE_FLAGS,
@@ -69,7 +70,8 @@ export const CLUSTER_PROGRAMS = [
     params: [param('[node]', 'the node to trust if two clusters answer: n2, or n2=host2:7000')],
     group: 'clusters',
     summary: "Update a folder created by init from the running cluster, and copy its token files to each node's folder.",
-    examples: ['sync --cluster ./prod', 'sync n2 --cluster ./prod'],
+    flags: { offline: flag.switch('ask no node, and write only the tokens and settings, as before the first start') },
+    examples: ['sync --cluster ./prod', 'sync --offline --cluster ./prod', 'sync n2 --cluster ./prod'],
     effect: 'changes',
   }),
   program('renew', {

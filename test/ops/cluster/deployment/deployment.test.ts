@@ -6,6 +6,8 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { nextMemberId, podOf, recognizePods } from '../../../../src/ops/cluster/deployment/pod-names.ts';
+import { createFolderDialer } from '../../../../src/ops/cluster/deployment/published-ports.ts';
 import { planFolderUpdate } from '../../../../src/ops/cluster/files/folder-update.ts';
 import { readConnectionConfig } from '../../../../src/ops/cluster/files/operator-folder.ts';
 import { runCommand } from '../../../process/run-command.ts';
@@ -19,10 +21,18 @@ const init = (flags: string) => cli(`init ${flags} --out`, at(''));
 const namesOf = (id: string): string => new X509Certificate(text(`${id}/node.crt`)).subjectAltName ?? '';
 
 /** Updates the folder as a member change does. Each member is `id=host:port`. */
-async function changeMembers(...addresses: readonly string[]): Promise<void> {
+async function changeMembers(...addresses: readonly string[]): Promise<readonly string[]> {
   const members = addresses.map((each) => each.split('=')).map(([id = '', address]) => ({ id, url: `wss://${address}/` }));
-  await (await planFolderUpdate(at(''), { ...(await readConnectionConfig(at(''))), members }, {})).write();
+  const access = await readConnectionConfig(at(''));
+  const { notes, write } = await planFolderUpdate(at(''), { ...access, members }, { previous: access.members });
+  await write();
+  return notes;
 }
+
+const pods = (...numbers: (number | string)[]): string[] =>
+  numbers.map((number) => `kv-${number}=kv-${Number.parseInt(String(number), 10)}.kv-peers.shop.svc:7000`);
+const podTemplate = (): string | undefined => / template:\n(?: {10}.*\n)+/.exec(text('kustomization.yaml'))?.[0];
+const budget = (): number => Number(/maxUnavailable, value: (\d)/.exec(text('kustomization.yaml'))?.[1]);
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'raftkv-deployment-'));
@@ -44,6 +54,7 @@ it.each([
   ['--node n1=a:1 --host-name lb:7000', '--host-name cannot be'],
   ['--for systemd', 'needs a --node'],
   ['--for systemd --node n1=a:1 --image a', '--image needs'],
+  ['--for kubernetes --rootless', '--rootless needs'],
   ['--for compose --namespace a', '--namespace needs'],
   ['--for compose --node n1=127.0.0.1:7000', 'a host name of its own'],
   ['--for compose --node n1=a:1 --node n2=a:2', 'a host name of its own'],
@@ -79,7 +90,6 @@ it('keeps the services of Compose in step with the members', async () => {
 });
 
 it('keeps the StatefulSet in step with the members, and refuses members that it cannot run', async () => {
-  const pods = (...numbers: number[]): string[] => numbers.map((number) => `kv-${number}=kv-${number}.kv-peers.shop.svc:7000`);
   await init('--for kubernetes --namespace shop --image mine:1');
   await changeMembers(...pods(1, 2, 3, 4));
   expect(text('kustomization.yaml')).toMatch(/replicas: 4\s+ordinals:\s+start: 1\n/);
@@ -113,4 +123,80 @@ it.each([
   expect(text(file)).toContain(image);
   expect(existsSync(join(folder, 'Dockerfile'))).toBe(true);
   expect(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).files).toContain('Dockerfile');
+});
+
+it('keeps the pod template through changes of the members and tokens, while the budget follows the voters', async () => {
+  await init('--for kubernetes --namespace shop --nodes 2');
+  const [template, budgets] = [podTemplate(), [budget()]];
+  await cli('token add billing --read a --cluster', at(''));
+  for (const members of [pods(0, 1, 2), pods(0, 1, 2, 3, 4)]) {
+    expect(await changeMembers(...members)).toEqual([]);
+    budgets.push(budget());
+  }
+  await (await planFolderUpdate(at(''), await readConnectionConfig(at('')), { learners: ['kv-4'] })).write();
+  await cli('sync --offline --cluster', at(''));
+  expect([...budgets, budget()]).toEqual([0, 1, 2, 1]);
+  expect(template).toContain('optional: true');
+  expect(podTemplate()).toBe(template);
+  await expect(changeMembers(...pods(7, 8, 9))).rejects.toThrow('Add kv-6 instead');
+});
+
+it('gives a later member of a pod the files of that pod, and a data folder of its own', async () => {
+  await init('--for kubernetes --namespace shop');
+  await changeMembers(...pods(0, 1, '2b'));
+  expect(text('kustomization.yaml')).toContain('kv-2.node.json=kv-2b/node.json');
+  expect(JSON.parse(text('kv-2b/node.json'))).toMatchObject({ joins: true, dataDir: '/var/lib/raftkv/data-kv-2b' });
+  expect(recognizePods((await readConnectionConfig(at(''))).members)).toEqual({ platform: 'kubernetes', namespace: 'shop' });
+  const used: string[] = [];
+  while (used.length < 60) used.push(nextMemberId('a-1b-2', (id) => used.includes(id)));
+  expect(new Set(used.map(podOf))).toEqual(new Set(['a-1b-2']));
+});
+
+it('fills the gaps that a recovery has left, one pod at a time', async () => {
+  await init('--for kubernetes --namespace shop --nodes 5');
+  const access = await readConnectionConfig(at(''));
+  await (await planFolderUpdate(at(''), { ...access, members: access.members.filter((_, at) => at % 2 === 0) }, {})).write();
+  await expect(changeMembers(...pods(0, 2, 4), 'n9=host9:7000')).rejects.toThrow('would be missing');
+  await changeMembers(...pods(0, '1b', 2, 4));
+  expect(text('kustomization.yaml')).toContain('replicas: 5');
+});
+
+it('keeps the layout of a StatefulSet of release 0.5.0, and warns of its restarts', async () => {
+  await init('--for kubernetes --namespace shop --nodes 1');
+  writeFileSync(at('deployment.json'), '{"platform":"kubernetes","namespace":"shop"}');
+  expect((await changeMembers(...pods(0, 1))).join()).toContain('restarts every pod');
+  expect(text('kustomization.yaml')).not.toMatch(/optional|kv-2|limited|PodDisruptionBudget/);
+});
+
+it('names the Compose project of a new folder for good, and never that of an older one', async () => {
+  await init('--for compose --nodes 1 --name My.Store');
+  const rewriteVariables = async (): Promise<string> => {
+    rmSync(at('.env'));
+    await cli('sync --offline --cluster', at(''));
+    return text('.env');
+  };
+  const variables = text('.env');
+  expect(variables).toMatch(/^COMPOSE_PROJECT_NAME=raftkv-my-store-\w{6}$/m);
+  expect(await rewriteVariables()).toBe(variables);
+  writeFileSync(at('deployment.json'), '{"platform":"compose"}');
+  expect(await rewriteVariables()).not.toContain('COMPOSE_PROJECT_NAME');
+  expect(text('compose.yaml')).toMatch(/\/etc\/raftkv:ro,z.*\/cluster:z/s);
+});
+
+it('dials a node of Compose at the port that it publishes, and then by its name', async () => {
+  await init('--for compose --node n1=n1:7000 --node n2=n2:7000');
+  const tried: string[] = [];
+  const dial = await createFolderDialer(at(''), async ({ url }) => {
+    tried.push(new URL(url).hostname);
+    throw new Error(url.includes('127.0.0.1') ? 'ECONNREFUSED' : 'ENOTFOUND');
+  });
+  const request = { token: '', ca: null, timeoutMs: 1, onNotification: () => {}, onClose: () => {} };
+  await expect(dial({ ...request, url: 'wss://n1:7000/' })).rejects.toThrow('ECONNREFUSED');
+  await expect(dial({ ...request, url: 'wss://n2:7000/' })).rejects.toThrow('ENOTFOUND');
+  expect(tried).toEqual(['127.0.0.1', 'n1', 'n2']);
+});
+
+it('gives etcdctl the port that Compose publishes', async () => {
+  await init('--for compose --nodes 2 --etcd-api');
+  expect((await cli('env --cluster', at(''))).out).toContain('ETCDCTL_ENDPOINTS=127.0.0.1:2379;');
 });
