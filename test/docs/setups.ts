@@ -1,6 +1,11 @@
 /** Commands that run between the examples of the operator's pages. Most cause the trouble that the page then repairs. */
 import type { Setup } from './examples.ts';
 
+const loseDisks = (hosts: string): readonly string[] => [
+  `for host in ${hosts}; do ssh $host 'sudo systemctl stop raftkv && sudo rm -r /var/lib/raftkv/data'; done`,
+  `for host in ${hosts}; do ssh $host sudo systemctl start raftkv; done`,
+];
+
 export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   'docs/operate/deploy.md': [
     // The service must come back after a crash.
@@ -53,6 +58,8 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     },
   ],
   'docs/operate/backup.md': [
+    { before: 'raftkv-tui recover --live', lines: loseDisks('host3 host4') },
+    { before: 'raftkv-tui restore monday.backup --live', lines: loseDisks('host1 host3 host4') },
     // A machine that has another node refuses the folder.
     {
       before: 'for host in host1 host3 host4',

@@ -11,6 +11,7 @@ import { LEASE_BUGS } from './bugs/leases.ts';
 import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
 import { MEMBERSHIP_BUGS } from './bugs/membership.ts';
 import { PRESSURE_BUGS } from './bugs/pressure.ts';
+import { RECOVERY_BUGS } from './bugs/recovery.ts';
 import { REPAIR_BUGS } from './bugs/repair.ts';
 import { REPLICATION_BUGS } from './bugs/replication.ts';
 import { SNAPSHOT_BUGS } from './bugs/snapshots.ts';
@@ -31,6 +32,7 @@ export const BUGS: readonly Bug[] = [
   ...MEMBERSHIP_BUGS,
   ...LOST_DISK_BUGS,
   ...DISK_BUGS,
+  ...RECOVERY_BUGS,
   ...EDGE_BUGS,
   ...SNAPSHOT_BUGS,
   ...WIRE_BUGS,

@@ -67,6 +67,8 @@ const EDITS: Table<string> = [
   [/ (rm|recover|refill)\b(?!.*--yes).*/, '$& --yes'],
   // For a node on another machine, `refill` prints the steps and exits with 1.
   [/ refill .*\.\/prod.*/, "$& 2>&1 | grep 'do this by hand'"],
+  // The scene's cluster is intact and has keys, so both refuse. operate.test.ts runs them after a loss.
+  [/^raftkv-tui (recover|restore) .*--live --cluster.*/, "$& 2>&1 | grep -E 'needs no recovery|is not empty|add --yes'"],
   // No node of the scene has halted, so `trust` refuses.
   [/^raftkv-tui trust .*/, "$& 2>&1 | grep 'not halted'"],
   // The reader waits for an election, during which `status` exits with 4.

@@ -71,12 +71,7 @@ export const RECOVERY_PROGRAMS = [
       live: flag.switch('recover running nodes over the network; needs the admin token'),
       destroyed: DESTROYED_FLAG,
     },
-    examples: [
-      'recover --cluster demo',
-      'recover /etc/raftkv',
-      'recover --live --cluster ./prod',
-      'recover --live --destroyed n1,n3 --cluster ./prod',
-    ],
+    examples: ['recover --cluster demo', 'recover /etc/raftkv', 'recover --live --cluster ./prod'],
     nodePath: ({ values }) => values.get('node') ?? null,
     effect: 'irreversible',
   }),

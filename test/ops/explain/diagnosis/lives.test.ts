@@ -64,5 +64,7 @@ it('remembers the first life that a majority reports, until the cluster gets ano
   expect(await rememberLife(dir, 'first', [NEW, undefined], 3)).toBeUndefined();
   expect(await rememberLife(dir, 'first', [NEW, OLD, OLD], 3)).toBe(OLD);
   expect(await rememberLife(dir, 'first', [NEW, NEW, NEW], 3)).toBe(OLD);
-  expect(await rememberLife(dir, 'recovered', [NEW], 1)).toBe(NEW);
+  expect(await rememberLife(dir, 'recovered', [NEW], 1, 'first')).toBe(NEW);
+  // Nodes that lose all volumes fall back to the id in node.json.
+  expect(await rememberLife(dir, 'first', [OLD], 1)).toBe(NEW);
 });

@@ -1,0 +1,281 @@
+/**
+ * One seed of `recover --live` and `restore --live`. Disks are lost, perhaps during a member change. Operators then race through
+ * partitions, crashes and disk errors, and are interrupted. After that, one repeated command must bring everything back.
+ */
+import { asNodeId, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
+import { sleep } from '../../../src/base/clock.ts';
+import { ClusterError } from '../../../src/base/cluster-error.ts';
+import type { NodeConnection } from '../../../src/client/connection.ts';
+import { SIM_CLUSTER_ID } from '../../../src/lab/sim/machine/host.ts';
+import { createSimNodeIds, simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
+import type { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
+import { type LiveOptions, recoverLive } from '../../../src/ops/cluster/recovery/live-recovery.ts';
+import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
+import { listMemberIds } from '../../../src/store/raft/quorum.ts';
+import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
+import { parseRpcResult } from '../../../src/store/wire/check.ts';
+import { type Machine, World } from './world.ts';
+
+const BACKUP_KEYS = ['backup/a', 'backup/b', 'backup/c'];
+/** No old cluster of a run reaches this revision, and every new one begins above it. */
+const NEW_REVISIONS = 1_000_000;
+
+const LAST_ATTEMPT_MS = 30_000;
+
+const readBackup: NonNullable<LiveOptions['readBackup']> = async (send) => {
+  const revision = asRevision(7);
+  const encoder = new BackupEncoder(revision, asWallClockTime(1));
+  await send(encoder.begin());
+  await send(
+    encoder.add(BACKUP_KEYS.map((key) => ({ key, value: 'v', createRevision: revision, modRevision: revision, version: 1 }))),
+  );
+  const { bytes, keysHash } = encoder.end();
+  await send(bytes);
+  return keysHash;
+};
+
+const has = ({ replica }: Machine, key: string): boolean => replica?.machine.get(key) != null;
+const isInNewCluster = ({ replica }: Machine): boolean => (replica?.machine.revision ?? 0) > NEW_REVISIONS;
+
+export class RecoveryRun {
+  readonly world: World;
+  readonly #isRestore: boolean;
+  /** The acknowledged keys that must be there at the end. */
+  #keys: string[] = [];
+  #highestRevision = 0;
+  #writesToOldCluster = true;
+  #attempts = 0;
+  #operators = 0;
+  #hasRestored = false;
+  readonly #lostVolumes = new Map<Machine, SimFolder>();
+
+  constructor(seed: number) {
+    this.world = new World(seed);
+    this.#isRestore = this.world.chance(0.5);
+  }
+
+  /** Resolves with whether a new cluster has begun. Rejects with the violated invariant. */
+  async run(): Promise<boolean> {
+    const { world } = this;
+    const ids = createSimNodeIds(world.pick([1, 2, 3, 3, 3, 4, 4, 5]));
+    for (const id of ids) void this.#write(world.add(id, ids, false));
+    await world.until('the first writes succeed', () => this.#keys.length > 2 && this.#serving.length === ids.length);
+    await (this.#isRestore ? this.#loseAll() : this.#loseMost());
+    for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
+    await this.#finish();
+    const isNew = this.#serving.some(isInNewCluster);
+    if (isNew) await this.#continue();
+    return isNew;
+  }
+
+  get #alive(): readonly Machine[] {
+    return this.world.machines.filter(({ isDestroyed }) => !isDestroyed);
+  }
+
+  get #leader(): Machine | undefined {
+    return this.#alive.find(({ replica }) => replica?.isLeader === true && replica.notServing === null);
+  }
+
+  /** The members that are left, if they all serve in a settled configuration; otherwise none. */
+  get #serving(): readonly Machine[] {
+    const configuration = this.#leader?.replica?.log.configuration;
+    if (configuration === undefined || configuration.outgoing.length > 0) return [];
+    const members = this.#alive.filter(({ id }) => listMemberIds(configuration).includes(asNodeId(id)));
+    const serves = ({ id, replica }: Machine): boolean =>
+      replica?.notServing === null &&
+      replica.disk.state === 'whole' &&
+      replica.appliedIndex > 0 &&
+      !configuration.joining?.includes(asNodeId(id));
+    return members.every(serves) ? members : [];
+  }
+
+  /** Each machine has a program that writes to its node, whichever cluster that is in. */
+  async #write(machine: Machine): Promise<void> {
+    const { world } = this;
+    const program = world.spawn(machine.id);
+    let connection: NodeConnection | null = null;
+    for (let count = 0; ; count += 1) {
+      await sleep(program.clock, world.random.integer(50, 900));
+      world.demand(new Set(BACKUP_KEYS.map((key) => has(machine, key))).size === 1, 'no node has half a restore');
+      if (connection?.open !== true) connection = await world.connect(program).catch(() => null);
+      if (connection === null || (connection.clusterId === SIM_CLUSTER_ID && !this.#writesToOldCluster)) continue;
+      const [key, before, keys] = [`${machine.id}/${count}`, this.#highestRevision, this.#keys];
+      const reply = await connection.request('kv.put', { key, value: 'v', deadlineMs: 500 }, 1_000).catch(() => null);
+      // A write that overlaps the loss of the disks may be lost with them.
+      if (reply === null || keys !== this.#keys) continue;
+      const { revision } = parseRpcResult('kv.put', reply);
+      world.demand(revision > before, 'only one cluster serves, and its revisions rise');
+      this.#highestRevision = Math.max(this.#highestRevision, revision);
+      keys.push(key);
+    }
+  }
+
+  #addMember(id: string, learner: boolean): Machine {
+    const { world } = this;
+    const program = world.spawn(this.#leader?.id ?? id);
+    const machine = world.add(id, [...this.#serving.map((member) => member.id), id], true);
+    void world
+      .connect(program)
+      .then((connection) => connection.request('cluster.addMember', { id, url: simUrlOf(id), learner }, 5_000))
+      .catch((error) => world.note(`${id} is not added: ${error}`));
+    return machine;
+  }
+
+  async #loseAll(): Promise<void> {
+    const { world } = this;
+    this.#writesToOldCluster = false;
+    for (const machine of world.machines) this.#lostVolumes.set(machine, machine.mount());
+    this.#keys = [];
+    this.#highestRevision = 0;
+    await world.pass(world.pick([500, 4_000, 4_000]));
+    // A program may write to the empty cluster while the restore is under way.
+    this.#writesToOldCluster = world.chance(0.2);
+  }
+
+  async #loseMost(): Promise<void> {
+    const { world } = this;
+    const first = [...world.machines];
+    const lagging = world.pick(first);
+const survivors = first.length > 3 ? [lagging, world.pick(first)] : [world.pick(first)];
+    if (first.length > 1 && world.chance(0.5)) {
+      const added = this.#addMember('added', world.chance(0.3));
+      const isJoint = (): boolean => (this.#leader?.replica?.log.configuration.outgoing.length ?? 0) > 0;
+      await world.queue.advance(world.queue.now + 1_500, isJoint);
+      await world.pass(world.random.integer(0, 40));
+      void this.#write(added);
+    } else {
+      world.partition([lagging]);
+      await world.pass(2_500);
+    }
+    this.#keys = this.#keys.filter((key) => survivors.some((machine) => has(machine, key)));
+    for (const machine of first.filter((each) => !survivors.includes(each))) {
+      machine.isDestroyed = world.chance(0.25);
+      this.#lostVolumes.set(machine, machine.mount());
+    }
+    // A surviving leader steps down before it can help the lagging node.
+    await world.pass(1_500);
+world.heal();
+  }
+
+  async #struggle(): Promise<void> {
+    const { world } = this;
+    const { queue, random } = world;
+    const side = this.#alive.filter(() => world.chance(0.5));
+    const otherSide = this.#alive.filter((machine) => !side.includes(machine));
+    if (world.chance(0.3)) world.partition(side);
+    else if (world.chance(0.4)) queue.after(random.integer(0, 600), () => world.partition(side));
+    else if (world.chance(0.6)) world.heal();
+    for (const machine of this.#alive) {
+const { disk } = machine;
+if (world.chance(0.4)) machine.crashesAfter = world.pick([/format/, /data\/snap$/, /draft\/snap$/, /draft\/meta/]);
+      if (world.chance(0.15)) disk.armCrash(world.pick([/./, /recover/, /old-|meta|disk/]), random.integer(0, 70));
+      if (world.chance(0.1)) disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
+    }
+    for (const place of [side, otherSide].filter(({ length }) => length > 0)) {
+      const lifetimeMs = world.chance(0.3) ? random.integer(20, 700) : 7_000;
+      void this.#operate(world.pick(place), this.#isRestore, lifetimeMs);
+      await world.pass(random.integer(0, world.pick([20, 500])));
+    }
+    await world.until('the operators are done', () => this.#operators === 0);
+    await world.pass(700);
+  }
+
+  /** Runs the command on a machine, and interrupts it after `lifetimeMs`. Resolves with what it has said. */
+  async #operate({ id }: Machine, isRestore: boolean, lifetimeMs: number): Promise<string> {
+    const { world } = this;
+    const program = world.spawn(id);
+    const calls = new MemberCalls(world.accessOf(program), program.clock);
+    this.#attempts += 1;
+    this.#operators += 1;
+    const name = `${isRestore ? 'restore' : 'recover'} ${this.#attempts} on ${id}`;
+    const options: LiveOptions = {
+      calls,
+      clock: program.clock,
+      attempt: String(this.#attempts).padStart(32, 'f'),
+      destroyed: world.machines.filter(({ isDestroyed }) => isDestroyed).map((machine) => machine.id),
+      ...(isRestore && { readBackup }),
+      confirm: () => sleep(program.clock, world.random.integer(0, world.pick([10, 400]))).then(() => true),
+      onProgress: (text) => {
+world.note(`${name}: ${text}`);
+const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
+if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4)) world.queue.after(10, () => this.#cutOff(founder));
+},
+    };
+    const command = async (): Promise<string> => {
+      try {
+        await recoverLive(options, await calls.survey());
+        this.#hasRestored ||= isRestore;
+        return 'done';
+      } catch (error) {
+        if (!(error instanceof ClusterError)) world.queue.fail(error);
+        return String(error);
+      }
+    };
+    const said = await Promise.race([command(), sleep(program.clock, lifetimeMs).then(() => 'interrupted')]);
+    world.note(`${name}: ${said}`);
+    world.kill(program);
+    this.#operators -= 1;
+    return said;
+  }
+
+  /** The new cluster begins where no other member hears of it, and another operator tries again among those. */
+#cutOff(founder: Machine): void {
+this.world.partition([founder]);
+const other = this.#alive.find((machine) => machine !== founder);
+if (other !== undefined) void this.#operate(other, this.#isRestore, 7_000);
+}
+
+  async #finish(): Promise<void> {
+    const { world } = this;
+    world.heal();
+    for (const machine of world.machines) {
+machine.crashesAfter = null;
+      machine.disk.disarmCrash();
+      machine.disk.failNext(null);
+    }
+    await world.until('the operators are done', () => this.#operators === 0);
+world.heal();
+    await world.pass(3_000);
+    const repeat = async (isRestore: boolean): Promise<string> => {
+      const said = this.#operate(world.pick(this.#alive), isRestore, LAST_ATTEMPT_MS);
+      await world.until('the command ends', () => this.#operators === 0);
+      return said;
+    };
+    let said = await repeat(this.#isRestore);
+    if (said.includes('is not empty')) said = await repeat(false);
+    world.demand(/^done$|needs no recovery/.test(said), `a repeated command succeeds, but it says: ${said}`);
+    await this.#expectAllKeys();
+  }
+
+  async #expectAllKeys(): Promise<void> {
+    const { world } = this;
+    const count = this.#keys.length;
+    this.#writesToOldCluster = true;
+    await world.until('writes succeed', () => this.#keys.length > count && this.#leader !== undefined);
+    const keys = [...(this.#hasRestored ? BACKUP_KEYS : []), ...this.#keys];
+    // The old cluster does not fill an empty disk while a member is silent.
+    const holders = (): readonly Machine[] => (this.#leader && !isInNewCluster(this.#leader) ? [this.#leader] : this.#serving);
+    await world.until('all members serve', () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')));
+    const lost = keys.filter((key) => !holders().every((machine) => has(machine, key)));
+    if (lost.length > 0) throw new Error(`no acknowledged write is lost, but these are: ${lost.join(', ')}`);
+  }
+
+  /** The new cluster refuses an old log, but takes empty volumes and new members, which all have the old id in node.json. */
+  async #continue(): Promise<void> {
+    const { world } = this;
+    const [members, voters] = [this.#serving, this.#leader?.replica?.log.configuration.voters.length ?? 0];
+    const returning = members.find((machine) => this.#lostVolumes.has(machine));
+    if (returning !== undefined && voters > 2) {
+      returning.mount(this.#lostVolumes.get(returning));
+      await world.pass(2_000);
+      world.demand(!isInNewCluster(returning), 'a node with an old log does not join');
+      returning.mount();
+      if (voters > 4) world.pick(members).mount();
+    } else {
+      await world.pass(500);
+      const added = this.#addMember('later', false);
+      await world.until('the new member serves', () => this.#serving.includes(added));
+    }
+    await this.#expectAllKeys();
+  }
+}

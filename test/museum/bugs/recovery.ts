@@ -1,0 +1,20 @@
+import type { Bug } from '../bug.ts';
+
+const BY_SEEDS = { by: 'test', file: 'lab/recovery/recovery.test.ts', name: 'a recovery over the network' } as const;
+
+export const RECOVERY_BUGS: readonly Bug[] = [
+  {
+    name: 'recovery-ignores-silent-members',
+    title: 'Each side of a partition recovers into a cluster of its own',
+    source: 'decision 13: over the network',
+    edits: [{ file: 'ops/cluster/recovery/live-plan.ts', find: 'unknown.length === 0 || isMajority', replace: 'true' }],
+    caught: BY_SEEDS,
+  },
+  {
+    name: 'old-log-joins-recovered-cluster',
+    title: 'A node gives up its data for a new cluster, although no operator has asked it to leave',
+    source: 'decision 13: over the network',
+    edits: [{ file: 'store/node/recovery/node-recovery.ts', find: '!isLater || !isFree', replace: '!isLater' }],
+    caught: BY_SEEDS,
+  },
+];

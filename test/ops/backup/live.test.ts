@@ -1,0 +1,135 @@
+/** The commands with --live, on real nodes in this process. test/lab/recovery has the races and the crashes. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { asRevision, asWallClockTime } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import type { NodeDialer } from '../../../src/client/connection.ts';
+import { dialNode } from '../../../src/client/dial.ts';
+import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
+import { checkDataFolder } from '../../../src/store/node/check/data-folder.ts';
+import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
+import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
+import { cli } from '../../cli/fake-io.ts';
+import {
+  CLUSTER,
+  call,
+  create,
+  has,
+  put,
+  reaches,
+  root,
+  setUpRealNodes,
+  start,
+  status,
+  stop,
+  THREE,
+  tokenOf,
+  urlOf,
+} from '../../store/node/real-nodes.ts';
+import { removeLiveFolder } from '../../support/live-folder.ts';
+
+setUpRealNodes();
+
+const data = (id: string): string => join(root, id, 'data');
+const live = (...words: readonly string[]) =>
+  cli([...words, '--live', '--url', urlOf('n1'), '--token-file', join(root, 'admin')]);
+const callsOver = (dial: NodeDialer) =>
+  new MemberCalls({ urls: [urlOf('n1')], adminToken: tokenOf('admin'), ca: null, dial }, realClock);
+
+function writeBackup(key: string): string {
+  const revision = asRevision(7);
+  const encoder = new BackupEncoder(revision, asWallClockTime(Date.now()));
+  const kv = { key, value: 'v'.repeat(600_000), createRevision: revision, modRevision: revision, version: 1 };
+  writeFileSync(join(root, key), Buffer.concat([encoder.begin(), encoder.add([kv]), encoder.end().bytes]));
+  return join(root, key);
+}
+
+it('recovers only once each silent member is named, and keeps the old data', async () => {
+  await create(THREE);
+  await put('n1', 'precious');
+  await reaches('n1', { keys: 1 });
+  expect((await live('recover', '--yes')).err).toContain('needs no recovery');
+  await stop('n2', 'n3');
+  rmSync(data('n2'), { recursive: true });
+  await start('n2');
+  expect((await live('recover', '--yes')).err).toContain('add --destroyed n3');
+  expect((await live('recover', '--yes', '--destroyed', 'n2,n3')).err).toContain('--destroyed names n2');
+  expect((await live('recover', '--destroyed', 'n3')).err).toMatch(/n1 has the most data.*--yes/s);
+  expect((await status('n1')).halted).toBeUndefined();
+
+  const result = JSON.parse((await live('recover', '--destroyed', 'n3', '--yes', '--json')).out);
+  expect(result).toMatchObject({ from: 'n1', keys: 1, losesNothing: false, removed: ['n3'] });
+  expect(readdirSync(result.members[0].keptIn)).toContain('wal');
+  await has('n2', 'precious');
+  expect(await call('n2', 'cluster.members')).toMatchObject({ clusterId: result.clusterId, configuredId: CLUSTER });
+  const problems = await checkDataFolder(await loadNodeConfig(join(root, 'n1', 'node.json')));
+  expect(problems.filter(({ level }) => level === 'fatal')).toEqual([]);
+});
+
+it('recovers from the memory of a node whose files were removed', async () => {
+  await create(['n1']);
+  await put('n1', 'precious');
+  removeLiveFolder(data('n1'));
+  await reaches('n1', { halted: { cause: 'files-removed' } });
+  expect((await live('recover', '--yes')).out).toContain('recovered 1 key from n1');
+  await has('n1', 'precious');
+});
+
+it('restores only a whole backup, only into an empty store, and can be repeated', async () => {
+  await create(['n1']);
+  const [file, cut] = [writeBackup('saved'), join(root, 'cut')];
+  writeFileSync(cut, readFileSync(file).subarray(0, -1));
+  expect((await live('restore', cut, '--yes')).err).toContain('is not a valid backup');
+  expect((await status('n1')).halted).toBeUndefined();
+  expect((await live('restore', file, '--yes')).out).toContain('restored 1 key');
+  await has('n1', 'saved');
+  expect((await live('restore', file, '--yes')).out).toContain('an earlier run');
+  expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
+  await put('n1', 'later');
+  expect((await live('restore', file, '--yes')).err).toContain('n1 has 2 keys');
+});
+
+it('keeps a node that has left bound to its attempt, also after a restart', async () => {
+  await create(['n1']);
+  await call('n1', 'recovery.leave', { attempt: 'b'.repeat(32), after: 0, replaces: CLUSTER });
+  await stop('n1');
+  rmSync(join(data('n1'), 'disk.json'));
+  await start('n1');
+  expect((await status('n1')).halted?.cause).toBe('left-cluster');
+  const attempt = 'c'.repeat(32);
+  await expect(call('n1', 'recovery.leave', { attempt, after: 0, replaces: CLUSTER })).rejects.toThrow('Another restore');
+  const members = { members: [{ id: 'n1', url: urlOf('n1') }], learners: [], removed: [] };
+  const founding = { attempt, last: null, highest: { index: 1, term: 1 }, now: 0, ...members };
+  await expect(call('n1', 'recovery.found', founding)).rejects.toThrow('Another restore');
+  expect(JSON.parse(readFileSync(join(data('n1'), 'format.json'), 'utf8')).format).toBe(6);
+  await stop('n1');
+  const record = join(data('n1'), 'recovery.json');
+  writeFileSync(record, readFileSync(record, 'utf8').replace('departure', 'departurd'));
+  await expect(start('n1')).rejects.toThrow('checksum');
+});
+
+it('reaches every member through one address', async () => {
+  await create(['n1', 'n2']);
+  using calls = callsOver((to) => (to.url.startsWith(urlOf('n1')) ? dialNode(to) : Promise.reject(new RpcError('NO_QUORUM'))));
+  expect((await calls.survey()).states.map(({ id }) => id)).toEqual(['n1', 'n2']);
+});
+
+it('does not take a node of an older release for a silent one', async () => {
+  using calls = callsOver(async () => ({
+    open: true,
+    request: () => Promise.reject(new RpcError('METHOD_NOT_FOUND')),
+    close: () => {},
+  }));
+  await expect(calls.survey()).rejects.toThrow('a release before 0.6.0');
+});
+
+it.each([
+  ['recover --cluster ./prod', 'add --live'],
+  ['recover --destroyed n1', '--destroyed needs --live'],
+  ['recover --live --cluster demo', 'leave out --live'],
+  ['restore file --live --quota 1GiB', 'keeps the members and settings'],
+])('refuses %s', async (line, advice) => {
+  expect(await cli(line.split(' '))).toMatchObject({ exit: 2, err: expect.stringContaining(advice) });
+});
