@@ -50,6 +50,8 @@ export interface NodeHost extends PeerHost {
   /** Creates the data folder if it is missing, and keeps other processes out of it. */
   claimFolder(loaded: LoadedNodeConfig, log: NodeLogger): Promise<ClaimedFolder>;
   listen(options: ListenOptions): Promise<NodeListener>;
+  /** Frees the old data of a node that starts again in the same process, which V8 does not do by itself. */
+  collectGarbage?(): Promise<void>;
   /** Called before the node loads its data. */
   monitorMemory(config: NodeConfig): MemoryMonitor;
   /** Called after the node has loaded its data. */

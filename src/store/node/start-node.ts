@@ -46,13 +46,18 @@ export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks:
   /** Null while the node starts again, so that its old state can be freed before the new one is loaded. */
   let node: NodeParts | null = null;
   /** With `isOutdated`, the data are moved aside first, and the leader fills the empty disk. */
-  const restart = async (isOutdated: boolean): Promise<void> => {
-    if (isStopping) return;
+  const close = async (isOutdated: boolean): Promise<string> => {
     let keptIn = '';
     await node?.stop(async (folder) => {
       if (isOutdated) keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
     });
     node = null;
+    return keptIn;
+  };
+  const restart = async (isOutdated: boolean): Promise<void> => {
+    if (isStopping) return;
+    const keptIn = await close(isOutdated);
+    await host.collectGarbage?.();
     await start({ acceptLoss: false, isNewCluster: false, ...(isOutdated && { outdatedDisk: { keptIn } }) });
   };
   let port = 0;

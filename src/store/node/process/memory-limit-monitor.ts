@@ -103,17 +103,18 @@ export class MemoryLimitMonitor {
     const isShort = uses.some(({ usedBytes, limitBytes }) => usedBytes >= MEMORY_WARNING_SHARE * limitBytes);
     if (!hasShrunk || !isShort) return;
     this.#uncollectedPeakBytes = dataBytes;
-    collectGarbage();
+    void collectGarbage();
   }
 }
 
 /** Uses the inspector's protocol within this process, which opens no port. Node can be built without it. */
-function collectGarbage(): void {
+export async function collectGarbage(): Promise<void> {
   if (!process.features.inspector) return;
   const session = new (process.getBuiltinModule('node:inspector').Session)();
   session.connect();
   // A session must not end within one of its own callbacks.
-  session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
+  await new Promise((resolve) => session.post('HeapProfiler.collectGarbage', () => setImmediate(resolve)));
+  session.disconnect();
 }
 
 function limitIn(limits: string, name: string): number | null {

@@ -25,7 +25,7 @@ import { createNodeLogger, type NodeLogger } from '../log/node-log.ts';
 import { createTraceClock } from '../trace/trace-clock.ts';
 import { countNodesHere } from './capacity.ts';
 import { EventLoopDelayMonitor } from './event-loop-delay-monitor.ts';
-import { MemoryLimitMonitor } from './memory-limit-monitor.ts';
+import { collectGarbage, MemoryLimitMonitor } from './memory-limit-monitor.ts';
 import { OpenFileMonitor } from './open-file-monitor.ts';
 import { systemClock } from './real-clock.ts';
 
@@ -44,6 +44,7 @@ export function createRealHost(runs: RunHistory | null = null): NodeHost {
     dial: dialWebSocket,
     listen: startWebSocketServer,
     onClientWork,
+    collectGarbage,
     monitorMemory: (config) => new MemoryLimitMonitor(countNodesHere(config)),
     monitorProcess,
     monitorHealth: (options) => new HealthMonitor(options, runs),
