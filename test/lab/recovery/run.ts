@@ -136,7 +136,7 @@ export class RecoveryRun {
     const { world } = this;
     const first = [...world.machines];
     const lagging = world.pick(first);
-const survivors = first.length > 3 ? [lagging, world.pick(first)] : [world.pick(first)];
+    const survivors = first.length > 3 ? [lagging, world.pick(first)] : [world.pick(first)];
     if (first.length > 1 && world.chance(0.5)) {
       const added = this.#addMember('added', world.chance(0.3));
       const isJoint = (): boolean => (this.#leader?.replica?.log.configuration.outgoing.length ?? 0) > 0;
@@ -154,7 +154,7 @@ const survivors = first.length > 3 ? [lagging, world.pick(first)] : [world.pick(
     }
     // A surviving leader steps down before it can help the lagging node.
     await world.pass(1_500);
-world.heal();
+    world.heal();
   }
 
   async #struggle(): Promise<void> {
@@ -166,8 +166,9 @@ world.heal();
     else if (world.chance(0.4)) queue.after(random.integer(0, 600), () => world.partition(side));
     else if (world.chance(0.6)) world.heal();
     for (const machine of this.#alive) {
-const { disk } = machine;
-if (world.chance(0.4)) machine.crashesAfter = world.pick([/format/, /data\/snap$/, /draft\/snap$/, /draft\/meta/]);
+      const { disk } = machine;
+      if (world.chance(0.4))
+        machine.crashesAfter = world.pick([/format/, /data\/snap$/, /draft\/snap$/, /draft\/wal$/, /draft\/meta/]);
       if (world.chance(0.15)) disk.armCrash(world.pick([/./, /recover/, /old-|meta|disk/]), random.integer(0, 70));
       if (world.chance(0.1)) disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
     }
@@ -196,10 +197,11 @@ if (world.chance(0.4)) machine.crashesAfter = world.pick([/format/, /data\/snap$
       ...(isRestore && { readBackup }),
       confirm: () => sleep(program.clock, world.random.integer(0, world.pick([10, 400]))).then(() => true),
       onProgress: (text) => {
-world.note(`${name}: ${text}`);
-const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
-if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4)) world.queue.after(10, () => this.#cutOff(founder));
-},
+        world.note(`${name}: ${text}`);
+        const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
+        if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4))
+          world.queue.after(10, () => this.#cutOff(founder));
+      },
     };
     const command = async (): Promise<string> => {
       try {
@@ -219,22 +221,22 @@ if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4)) 
   }
 
   /** The new cluster begins where no other member hears of it, and another operator tries again among those. */
-#cutOff(founder: Machine): void {
-this.world.partition([founder]);
-const other = this.#alive.find((machine) => machine !== founder);
-if (other !== undefined) void this.#operate(other, this.#isRestore, 7_000);
-}
+  #cutOff(founder: Machine): void {
+    this.world.partition([founder]);
+    const other = this.#alive.find((machine) => machine !== founder);
+    if (other !== undefined) void this.#operate(other, this.#isRestore, 7_000);
+  }
 
   async #finish(): Promise<void> {
     const { world } = this;
     world.heal();
     for (const machine of world.machines) {
-machine.crashesAfter = null;
+      machine.crashesAfter = null;
       machine.disk.disarmCrash();
       machine.disk.failNext(null);
     }
     await world.until('the operators are done', () => this.#operators === 0);
-world.heal();
+    world.heal();
     await world.pass(3_000);
     const repeat = async (isRestore: boolean): Promise<string> => {
       const said = this.#operate(world.pick(this.#alive), isRestore, LAST_ATTEMPT_MS);

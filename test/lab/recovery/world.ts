@@ -2,7 +2,7 @@
  * Real nodes on the simulator's clocks, disks and network. The simulator's own cluster has monitors that know only one history, so
  * these runs assemble the machines themselves.
  */
-import type { PendingSimDiskOperation } from '../../../src/store/storage/memory/memory-disk.ts';
+
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import type { NodeConnection } from '../../../src/client/connection.ts';
@@ -18,6 +18,7 @@ import { SimProcess } from '../../../src/lab/sim/machine/sim-process.ts';
 import type { NodeProbe } from '../../../src/store/node/host.ts';
 import { startNode } from '../../../src/store/node/start-node.ts';
 import type { Replica } from '../../../src/store/replica/replica.ts';
+import type { PendingSimDiskOperation } from '../../../src/store/storage/memory/memory-disk.ts';
 
 export class World {
   readonly queue = new EventQueue();
@@ -128,12 +129,15 @@ export class Machine {
       leaseReads: false,
       readQuota: () => null,
     };
-    const hooks = { enter: (run: () => void) => this.#process?.enter(run), onCrashPoint: () => this.crash(),
-onStep: ({ operation, path }: PendingSimDiskOperation) => {
-if (operation !== 'rename' || this.crashesAfter?.test(path) !== true) return;
-this.crashesAfter = null;
-this.disk.armCrash(/./, random.integer(0, 16));
-} };
+    const hooks = {
+      enter: (run: () => void) => this.#process?.enter(run),
+      onCrashPoint: () => this.crash(),
+      onStep: ({ operation, path }: PendingSimDiskOperation) => {
+        if (operation !== 'rename' || this.crashesAfter?.test(path) !== true) return;
+        this.crashesAfter = null;
+        this.disk.armCrash(/./, random.integer(0, 16));
+      },
+    };
     const options = { queue, random: random.fork(id), syncMs: [0.5, 6], now: () => queue.now, ...hooks } as const;
     this.disk = new SimDisk(options, new SimFolder(asNodeId(id)));
   }

@@ -11,6 +11,15 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     caught: BY_SEEDS,
   },
   {
+    name: 'recovery-takes-the-shortest-log',
+    title: 'A recovery continues from a survivor that had fallen behind',
+    source: 'decision 13: why that log',
+    edits: [
+      { file: 'ops/cluster/recovery/live-plan.ts', find: 'hasMore(logOf(b), logOf(a))', replace: 'hasMore(logOf(a), logOf(b))' },
+    ],
+    caught: BY_SEEDS,
+  },
+  {
     name: 'old-log-joins-recovered-cluster',
     title: 'A node gives up its data for a new cluster, although no operator has asked it to leave',
     source: 'decision 13: over the network',

@@ -4,15 +4,29 @@ import { parseRpcResult } from '../../../../src/store/wire/check.ts';
 
 const EMPTY = { disk: 'empty' };
 const WHOLE = {
-  clusterName: 'test', configuredId: 'a'.repeat(32), disk: 'whole', leader: null, term: 1, last: { index: 5, term: 1 }, lastTime: null,
-  commitIndex: 1, terms: [{ index: 1, term: 1 }], keys: 0, revision: 0, hasUnappliedWrites: false, quotaBytes: null, members: [],
+  clusterName: 'test',
+  configuredId: 'a'.repeat(32),
+  disk: 'whole',
+  leader: null,
+  term: 1,
+  last: { index: 5, term: 1 },
+  lastTime: null,
+  commitIndex: 1,
+  terms: [{ index: 1, term: 1 }],
+  keys: 0,
+  revision: 0,
+  hasUnappliedWrites: false,
+  quotaBytes: null,
+  members: [],
 };
 
 /** Each letter is a member. `members` has the voters, the outgoing voters and the learners, separated by slashes. */
 function planOf(members: string, answers: Readonly<Record<string, object>>): LivePlan {
   const [voters, outgoing = [], learners = []] = members.split('/').map((letters) => [...letters]);
   const configuration = { voters, outgoing, learners, joining: [], removed: [] };
-  const states = Object.entries(answers).map(([id, own]) => parseRpcResult('recovery.state', { ...WHOLE, id, configuration, ...own }));
+  const states = Object.entries(answers).map(([id, own]) =>
+    parseRpcResult('recovery.state', { ...WHOLE, id, configuration, ...own }),
+  );
   return planLive({ states, failures: new Map() });
 }
 
