@@ -131,12 +131,10 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
   const remote = urls.length > 0 ? '--url' : folderFlag;
   if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
+    const withFlag = spec.remoteFlag === undefined ? '' : `add --${spec.remoteFlag} to work on running nodes, or `;
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next:
-        spec.remoteFlag !== undefined
-          ? `add --${spec.remoteFlag} to work on running nodes`
-          : `use a command that accepts it: ${others.map(argvName).join(', ')}`,
+      next: `${withFlag}use a command that accepts it: ${others.map(argvName).join(', ')}`,
     });
   }
   if (urls.length > 0) return;
