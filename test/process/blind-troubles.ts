@@ -182,7 +182,7 @@ export const CREDENTIALS: readonly Trouble[] = [
     await site.restart(one);
     return [one];
   }),
-  trouble('a killed node', 'node-down', /n\d is down/, 0, async (site, { leader }) => {
+  trouble('a killed node', 'node-down', /n\d (?:keeps restarting, and )?is down/, 0, async (site, { leader }) => {
     await site.end(leader, 'SIGKILL');
     return [leader];
   }),

@@ -44,7 +44,7 @@ export function findCredentialProblems(
     findMisnamedCertificates,
     findUntrustedCertificates,
     findRefusedCertificates,
-    (_, left) => [...findWrongTokens(cluster, left), ...findUnknownTokens(cluster, left, audit)],
+    (_, left) => [...findWrongTokens(cluster, left, audit), ...findUnknownTokens(cluster, left, audit)],
     findRefusals,
   ];
   for (const find of checks) {
@@ -251,33 +251,36 @@ function replaceTokens(cluster: ClusterStatus, nodes: readonly string[], ...file
   return isLocal(cluster) ? [runCommand('restart', 'all')] : [replaceFiles(cluster, nodes, files)];
 }
 
-function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
-  const found = failed.filter(({ cause }) => cause === 'token');
-  const finding = { kind: 'refused', severity: 'error' } as const;
-  return blameEnds(
-    cluster,
-    found.filter(({ from }) => from !== SELF),
-  ).map(({ evidence, nodes, peers }) => {
+/** A proxy that drops the token causes the same refusal as a wrong token. The nodes' fingerprints tell which it is. */
+function findWrongTokens(cluster: ClusterStatus, failed: readonly FailedConnection[], audit?: ClusterAudit): readonly Finding[] {
+  const found = failed.filter(({ cause, from }) => cause === 'token' && from !== SELF);
+  return blameEnds(cluster, found).map(({ evidence, nodes, peers }): Finding => {
+    const ends = [...nodes, ...peers];
+    const tokens = cluster.nodes
+      .filter(({ id }) => ends.includes(id))
+      .map(({ id }) =>
+        audit?.credentials
+          .get(id)
+          ?.flatMap(({ fingerprint, kind }) => (kind === 'peer' ? fingerprint : []))
+          .join(),
+      );
+    const isKnown = !tokens.includes(undefined);
+    const finding = {
+      kind: 'refused',
+      severity: 'error',
+      nodes,
+      evidence: [...describeAllAnswers(cluster, nodes), ...evidence],
+    } as const;
+    if (isKnown && new Set(tokens).size === 1) {
+      const remedy = [byHand('check where their addresses lead, and that no proxy drops the Authorization header')];
+      return { ...finding, text: `${list(ends)} have the same peer token, but it is refused.`, remedy };
+    }
     const differ =
       peers.length === 0
-        ? `The peer tokens of ${list(nodes)} differ.`
-        : `The peer token of ${list(nodes)} differs from that of ${list(peers)}.`;
-    // A refusal in one direction may also come from a proxy that drops the token, or from a list of tokens that lacks one.
-    const refusing = [
-      ...new Set(
-        found.filter(({ from, to }) => from !== SELF && (nodes.includes(from) || nodes.includes(to))).map(({ to }) => to),
-      ),
-    ];
-    const refused = [...nodes, ...peers].filter((id) => !refusing.includes(id));
-    const text =
-      refused.length === 0 ? differ : `The peer token of ${list(refused)} is refused at the address of ${list(refusing)}.`;
-    return {
-      ...finding,
-      nodes,
-      text,
-      evidence: [...describeAllAnswers(cluster, nodes), ...evidence],
-      remedy: replaceTokens(cluster, nodes, 'peer.token'),
-    };
+        ? `The peer tokens of ${list(nodes)} differ`
+        : `The peer token of ${list(nodes)} differs from that of ${list(peers)}`;
+    const text = isKnown || isLocal(cluster) ? `${differ}.` : `${differ}, or a proxy drops the token.`;
+    return { ...finding, text, remedy: replaceTokens(cluster, nodes, 'peer.token') };
   });
 }
 

@@ -79,7 +79,7 @@ it.each<readonly [string, ClusterStatus, RegExp]>([
     withLinks(/>n3/, { ...REFUSED, refusal: 'no certificate of that member: none has arrived' }),
     /^n3 gets no acceptable/,
   ],
-  ['a token that fails one way', withLinks(/>n3/, { connected: false, failure: 'HTTP 401' }), /refused at the address of n3/],
+  ['a refused token without fingerprints', withLinks(/>n3/, { connected: false, failure: 'HTTP 401' }), /or a proxy drops/],
   ["the operator's clock", withAll(three, { wallTime: FAKE_NOW + 9_000 }), /this machine is 9.0 s behind/],
   ['a disk quota', withNode(three, 'n3', {}, { fullDisk: { dir: '/d' }, space: SPACE }), /although 64.* are free/],
   [
@@ -140,4 +140,15 @@ it('offers both ways out when only one of two old disks was trusted', () => {
   const findings = examine({ ...withAll(halted, { leader: null, role: 'follower' }), leader: null });
   expect(findings[0]?.fix).toMatch(/^raftkv-tui recover --live .*trust n3$/);
   expect(JSON.stringify(findings)).not.toMatch(/links are cut|firewall/);
+});
+
+it.each([
+  ['same', /have the same peer token/],
+  ['other', /of n3 differs from that of n1 and n2\.$/],
+])('judges a refused peer token by its fingerprint: %s', (ofN3, text) => {
+  const credentials = new Map(
+    three.nodes.map(({ id }) => [id, [{ kind: 'peer', name: 'peer', fingerprint: id === 'n3' ? ofN3 : 'same' } as const]]),
+  );
+  const cluster = withLinks(/>n3/, { connected: false, failure: 'HTTP 401' });
+  expect(examine(cluster, [], { credentials, errors: new Map() })[0]?.text).toMatch(text);
 });
