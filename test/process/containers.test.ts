@@ -1,9 +1,11 @@
-/** The commands, mounts, users and probes that `init` writes for Compose and Kubernetes, through a killed leader and new secrets. */
+/** The commands, mounts, users and probes that `init` writes for Compose and Kubernetes, through failures and new secrets. */
 
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
+import { splitAtShellBlocks } from '../docs/examples.ts';
+import { readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
@@ -26,6 +28,33 @@ function untilServed(site: Containers, id: string, port: number, dir: string): P
   const certificate = fs.readFileSync(join(dir, id, 'node.crt'), 'utf8').trim();
   const connect = `${site.network.enter(id).join(' ')} openssl s_client -connect 127.0.0.1:${port} </dev/null`;
   return untilSuccess(async () => expect(await sh(connect)).toContain(certificate));
+}
+
+const PAGE_LINES = splitAtShellBlocks(readPage('docs/operate/containers.md')).flatMap((part) =>
+  typeof part === 'string' ? [] : part,
+);
+const shown = (start: string): string =>
+  PAGE_LINES.find((line) => line.startsWith(start)) ?? expect.fail(`The page lacks: ${start}`);
+
+/** Runs a line at the desk, in a shell that has the page's function `kv`. */
+const type = (site: Containers, line: string): Promise<string> =>
+  site.run({ ...site.desk, command: ['sh', '-c', `${shown('kv()')}\n${line}`] });
+
+/** Loses the first two of three volumes and then all, and follows the page's lines that begin with `program`. */
+async function expectRecovery(site: Containers, nodes: readonly Container[], program: string, flags = ''): Promise<void> {
+  const run = (words: string) => type(site, `${program} ${words} ${flags}`);
+  const untilAllHave = (keys: number) =>
+    untilSuccess(async () => expect(JSON.parse(await run('status --json')).nodes).toMatchObject(nodes.map(() => ({ keys }))));
+  await run('backup monday.backup');
+  await run('put user:43 bo');
+  await untilAllHave(2);
+  await site.loseVolumes(nodes.slice(0, 2));
+  expect(await type(site, `${shown(`${program} recover`)} --yes`)).toContain(`recovered 2 keys from ${nodes[2]?.machine}`);
+  expect(await run('get user:43')).toBe('bo');
+  await site.loseVolumes(nodes);
+  await type(site, `${shown(`${program} restore`)} --yes`);
+  expect(await run('get user:42')).toBe('ann');
+  await untilAllHave(1);
 }
 
 needsBuild();
@@ -71,10 +100,23 @@ it.runIf(CAN_RUN).concurrent('runs the Compose file', needs(...PROGRAMS, 'docker
 
   await site.forward({ 7001: 'n1', 7002: 'n2', 7003: 'n3' });
   const desk = (line: string) => site.run({ ...site.desk, command: rk(`${line} --cluster ./dev`) });
-  await untilSuccess(async () => expect(await desk('status')).toContain('3/3 up'));
+  await untilSuccess(async () => expect(await type(site, shown('raftkv-tui status'))).toContain('3/3 up'));
   expect(await desk('sync')).toContain('n1  wss://n1:7001/');
-  expect(await site.stop('n1', 'SIGTERM')).toBe(0);
   expect(site.log).not.toMatch(/secret|members\.json|cannot reload/);
+  await expectRecovery(
+    site,
+    ids.map((id) => containerOf(id)),
+    'raftkv-tui',
+    '--cluster ./dev',
+  );
+
+  // After a member change, the nodes do not begin again by themselves.
+  await desk('member remove n3');
+  expect(await site.stop('n3', 'SIGTERM')).toBe(0);
+  await site.loseVolumes([containerOf('n1'), containerOf('n2')]);
+  expect(await type(site, '! raftkv-tui doctor --cluster ./dev')).toContain('recover --live --empty');
+  await type(site, `${shown('raftkv-tui recover --live --empty')} --yes`);
+  expect(await desk('put user:44 cy')).toBe('OK\n');
 });
 
 it.runIf(CAN_RUN).concurrent('runs a rootless Compose file', needs(...PROGRAMS, 'docker-compose'), async ({ onTestFinished }) => {
@@ -137,12 +179,16 @@ it.runIf(hasKustomize).concurrent('runs the StatefulSet', needs(...PROGRAMS, 'ku
   expect(await site.run(podOf('kv-0', rk(byService)))).toBe('ann');
 
   await site.forward({ 7000: (await findLeader()) === 'kv-1' ? 'kv-2' : 'kv-1' });
-  const flags = '--url wss://localhost:7000 --ca kv/ca.crt --token-file kv/admin.token --out kv';
-  await site.run({ ...desk, command: rk(`member add kv-3=kv-3.kv-peers.shop.svc:7000 ${flags}`) });
+  await type(site, shown('kv member add'));
   expect(await apply()).toMatchObject({ replicas: 4, ordinals: { start: 0 }, template });
   await site.start(podOf('kv-3'));
   await untilReady('kv-3');
-  await untilSuccess(() => site.run({ ...desk, command: rk(`member remove kv-0 ${flags}`) }));
+  await untilSuccess(() => type(site, 'kv member remove kv-0 --out kv'));
   expect(await apply()).toMatchObject({ replicas: 3, ordinals: { start: 1 } });
-  expect(await exec('kv-3', 'get user:42')).toBe('ann');
+  await site.stop('kv-0', 'SIGTERM');
+  await expectRecovery(
+    site,
+    ['kv-1', 'kv-2', 'kv-3'].map((id) => podOf(id)),
+    'kv',
+  );
 });

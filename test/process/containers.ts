@@ -4,13 +4,14 @@
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { vi } from 'vitest';
+import { expect, vi } from 'vitest';
+import { STATE_DIR } from '../../src/ops/cluster/deployment/layout.ts';
 import { ROOT } from '../docs/pages.ts';
 import { DESK, Network } from './network.ts';
 import { createSystem, PACKAGE_DIR, SYSTEM_PATH } from './sandbox.ts';
@@ -73,6 +74,19 @@ export class Containers {
     chownSync(path, uid, gid);
     chmodSync(path, mode);
     return path;
+  }
+
+  /** Kills these containers, and starts them again with empty volumes. */
+  async loseVolumes(containers: readonly Container[]): Promise<void> {
+    for (const { machine, mounts } of containers) {
+      await this.stop(machine, 'SIGKILL');
+      for (const [source = '', target] of mounts.map((mount) => mount.split(':')))
+        if (target === STATE_DIR) for (const name of readdirSync(source)) rmSync(join(source, name), { recursive: true });
+    }
+    const countStarts = (): number => this.log.split('"message":"serving"').length;
+    const expected = countStarts() + containers.length;
+    for (const container of containers) await this.start(container);
+    await untilSuccess(async () => expect(countStarts(), this.log).toBeGreaterThanOrEqual(expected));
   }
 
   /** A named volume of Docker, which takes its owner and mode from the image. */

@@ -18,7 +18,9 @@ const HAS_ETCD = ['etcd', 'etcdctl'].every(isInstalled);
 export const NOT_RUN: Table<string> = [
   [/^np[mx] /, 'It builds or installs the program. install.test.ts and the tours do that.'],
   [/^(docker|kubectl|kv\b)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
-  [/^raftkv-tui status --cluster \.\/dev$/, 'It needs the containers of containers.test.ts.'],
+  ...['status', 'recover --live', 'recover --live --empty', 'restore monday.backup --live'].map(
+    (words) => [new RegExp(`^raftkv-tui ${words} --cluster ./dev$`), 'containers.test.ts runs it.'] as const,
+  ),
   [/^raftkv-tui explore -- python3 examples\//, 'It needs python3-etcd3. explore.test.ts runs it.'],
   [/^raftkv-tui explore --driver .* examples\/explore-service/, 'It needs python3-etcd3gw. explore.test.ts runs it.'],
   [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],

@@ -1,12 +1,13 @@
 /** `recover --live` and `restore --live`: what they show and ask. cluster/recovery/live-recovery.ts does the work. */
 import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
+import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
+import { type BackupDescription, BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { RecoveryState } from '../../store/wire/recovery-methods.ts';
 import { isInNodeFolder } from '../cluster/files/find-cluster.ts';
 import { isPath } from '../cluster/files/home.ts';
@@ -31,7 +32,10 @@ type Invocation = CliCommandInvocation<'recover'> | CliCommandInvocation<'restor
 
 /** Throws a UsageError for a flag that belongs to the other form of the command. */
 export function isLive({ flags }: Invocation): boolean {
-  const { destroyed, live, ...others } = flags;
+  const { destroyed, empty, live, ...others } = { empty: false, ...flags };
+  if (!live && empty) throw new UsageError('--empty needs --live');
+  if (empty && destroyed.length > 0)
+    throw new UsageError('--empty needs an answer from every member', { next: 'leave out --destroyed' });
   if (!live && destroyed.length > 0) throw new UsageError('--destroyed needs --live');
   const isGiven = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : value !== null && value !== false);
   if (live && Object.values(others).some(isGiven))
@@ -44,12 +48,30 @@ export function isLive({ flags }: Invocation): boolean {
 export async function recoverOverNetwork(invocation: CliCommandInvocation<'recover'>): Promise<number> {
   const { args, globals, io } = invocation;
   if (args[0] !== undefined) throw new UsageError('--live chooses the node by itself', { next: `leave out "${args[0]}"` });
+  if (invocation.flags.empty) return beginEmpty(invocation);
   const result = await run(invocation, describeChoice);
   if (result === null) return 1;
   const { plan, successor } = result;
   const recovered = { from: successor.founder.id, keys: successor.keys, revision: successor.origin };
   const json = { ...recovered, ...(plan !== null && { losesNothing: losesNothing(plan) }), ...toJson(result) };
   await printLinesOrJson(io, globals, [describeRecovered(recovered), ...describeResult(result)], json);
+  return 0;
+}
+
+/** This is the restore of a backup without keys, so it is refused if any member has some. */
+async function beginEmpty(invocation: Invocation): Promise<number> {
+  const readBackup: LiveOptions['readBackup'] = async (send) => {
+    const encoder = new BackupEncoder(asRevision(0), asWallClockTime(Date.now()));
+    const [head, { bytes, keysHash }] = [encoder.begin(), encoder.end()];
+    await send(Buffer.concat([head, bytes]));
+    return keysHash;
+  };
+  const warning = 'No member has any keys. If their volumes are only missing, mount those instead.';
+  const result = await run(invocation, () => [warning], { readBackup, needsEveryMember: true });
+  if (result === null) return 1;
+  const { keys, origin: revision } = result.successor;
+  const lines = [`began an empty cluster; the revision is ${revision}`, ...describeResult(result)];
+  await printLinesOrJson(invocation.io, invocation.globals, lines, { keys, revision, ...toJson(result) });
   return 0;
 }
 
@@ -80,7 +102,7 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
 async function run(
   invocation: Invocation,
   describeSource: (plan: LivePlan) => readonly string[],
-  source: Pick<LiveOptions, 'readBackup'> = {},
+  source: Pick<LiveOptions, 'readBackup' | 'needsEveryMember'> = {},
 ): Promise<LiveResult | null> {
   const { flags, globals, io } = invocation;
   using calls = new MemberCalls(await readAccess(invocation), realClock);

@@ -13,6 +13,7 @@ import { findClientFaults } from './diagnosis/client-faults.ts';
 import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
+import { findEmptyMembers } from './diagnosis/empty-members.ts';
 import { findHalts } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
@@ -46,6 +47,9 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   // With two stores, all other findings would be symptoms, and some of their remedies would discard the right one.
   const lives = findOtherLives(status);
   if (lives.length > 0) return lives;
+  // Nodes that all wait to join also refuse each other, which is only a symptom.
+  const empty = findEmptyMembers(status);
+  if (empty !== null) return [empty];
   const credentials = findCredentialProblems(status, audit, context.wall);
   const refused = credentials.flatMap(({ nodes }) => nodes);
   const known = [...findHalts(status), ...findReportedByPeers(status)];

@@ -110,6 +110,23 @@ it('keeps a node that has left bound to its attempt, also after a restart', asyn
   await expect(start('n1')).rejects.toThrow('checksum');
 });
 
+it('begins an empty cluster only when every member answers without keys', async () => {
+  await create(['n1', 'n2']);
+  await put('n1', 'precious');
+  await stop('n1', 'n2');
+  const beginAfterStarting = async (id: string, { isEmptied }: { readonly isEmptied: boolean }) => {
+    if (isEmptied) rmSync(data(id), { recursive: true });
+    await start(id);
+    return live('recover', '--empty', '--yes');
+  };
+  expect((await beginAfterStarting('n1', { isEmptied: true })).err).toContain('no answer from n2, which may have data');
+  expect((await beginAfterStarting('n2', { isEmptied: false })).err).toContain('is not empty');
+  await stop('n1', 'n2');
+  rmSync(data('n1'), { recursive: true });
+  await start('n1');
+  expect((await beginAfterStarting('n2', { isEmptied: true })).out).toContain('began an empty cluster');
+});
+
 it('reaches every member through one address', async () => {
   await create(['n1', 'n2']);
   using calls = callsOver((to) => (to.url.startsWith(urlOf('n1')) ? dialNode(to) : Promise.reject(new RpcError('NO_QUORUM'))));
@@ -127,6 +144,8 @@ it('does not take a node of an older release for a silent one', async () => {
 
 it.each([
   ['recover --cluster ./prod', 'add --live'],
+  ['recover --empty', '--empty needs --live'],
+  ['recover --live --empty --destroyed n1', 'leave out --destroyed'],
   ['recover --destroyed n1', '--destroyed needs --live'],
   ['recover --live --cluster demo', 'leave out --live'],
   ['restore file --live --quota 1GiB', 'keeps the members and settings'],

@@ -104,7 +104,10 @@ export function assertOnlyCluster(plan: LivePlan, destroyed: readonly string[], 
 }
 
 export function chooseSurvivor({ best }: LivePlan): RecoveryState {
-  if (best === null) throw new Obstacle('no member has any data left. Restore a backup: raftkv-tui restore FILE --live');
+  if (best === null)
+    throw new Obstacle(
+      'no member has any data left. Add --empty to begin without keys, or restore a backup: raftkv-tui restore FILE --live',
+    );
   return best;
 }
 

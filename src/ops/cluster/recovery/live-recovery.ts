@@ -32,6 +32,7 @@ export interface LiveOptions {
   /** A new random id, which becomes that of the cluster. */
   readonly attempt: string;
   readonly destroyed: readonly string[];
+  readonly needsEveryMember?: boolean;
   /** For a restore: passes the backup to `send` part by part, and returns the hash of its keys. It is called once. */
   readonly readBackup?: (send: (bytes: Buffer) => Promise<unknown>) => Promise<string>;
   /** Asked before the first change. If it declines, the result is null. */
@@ -72,7 +73,7 @@ const addressOf = ({ id, members }: RecoveryState): MemberAddress => ({
 });
 
 async function prepare(
-  { attempt, calls, destroyed, readBackup }: LiveOptions,
+  { attempt, calls, destroyed, needsEveryMember, readBackup }: LiveOptions,
   survey: Survey,
 ): Promise<{ readonly plan: LivePlan; readonly founder: RecoveryState; readonly isFounded: boolean }> {
   const plan = planLive(survey);
@@ -87,6 +88,8 @@ async function prepare(
   }
   if (readBackup === undefined && isWorking(plan))
     throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}), so the cluster needs no recovery.`);
+  if (needsEveryMember === true && plan.silent.size > 0)
+    throw new Obstacle(`there is no answer from ${list([...plan.silent.keys()])}, which may have data. Start every member.`);
   assertOnlyCluster(plan, destroyed, leftIn(plan));
   const founder = readBackup === undefined ? chooseSurvivor(plan) : chooseReceiver(plan);
   let sentBytes = 0;

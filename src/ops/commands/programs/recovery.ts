@@ -68,6 +68,7 @@ export const RECOVERY_PROGRAMS = [
     group: 'backup and recovery',
     summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
     flags: {
+      empty: flag.switch('with --live: begin again without keys, if every member answers and has none'),
       live: flag.switch('recover running nodes over the network; needs the admin token'),
       destroyed: DESTROYED_FLAG,
     },

@@ -2,7 +2,7 @@
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
-import { backUp, canRecoverLive, onMachines, restoreLive } from './remedies.ts';
+import { backUp, canRecoverLive, describeRemount, onPlatform, refillNodes, restoreLive } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
@@ -10,7 +10,7 @@ export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
   const lives = Map.groupBy(nodes, ({ status }) => status.life);
   const { expectedLife, operatorDir } = cluster;
   const finding = { kind: 'other-life', severity: 'error', evidence: [...lives.values()].map(describeLife) } as const;
-  const remount = 'stop the node, mount its data volume, and start it again';
+  const remount = describeRemount(cluster);
   if (expectedLife === undefined) {
     if (lives.size < 2) return [];
     const ids = nodes.map(({ id }) => id);
@@ -24,14 +24,14 @@ export function findOtherLives(cluster: ClusterStatus): readonly Finding[] {
   const ids = nodes.filter(({ status }) => status.life !== expectedLife).map(({ id }) => id);
   if (ids.length === 0) return [];
   const text = `The data of ${list(ids)} began from empty disks, and are not the store that ${operatorDir} has used.`;
-  const refill = { ...byHand('stop the node, move its data folder aside, and start it again'), when: 'if it has no such volume' };
+  const refill = refillNodes(cluster, ids).map((step) => ({ ...step, when: 'if it has no such volume' }));
   const accept = { ...byHand(`delete ${operatorDir}/life.json`), when: 'if the new store is intended' };
   const restore = canRecoverLive(cluster)
     ? [{ ...restoreLive(), when: 'if the volumes are lost, and the new store has no keys' }]
     : [];
   const [newest] = nodes.filter(({ id }) => ids.includes(id)).toSorted((a, b) => b.status.revision - a.status.revision);
   const rescue = newest?.status.keys ? [{ ...backUp(newest.id), when: 'if you need what was written to the empty store' }] : [];
-  const remedy = [...rescue, onMachines(cluster, ids, remount), ...(lives.has(expectedLife) ? [refill] : restore), accept];
+  const remedy = [...rescue, onPlatform(cluster, ids, remount), ...(lives.has(expectedLife) ? refill : restore), accept];
   return [{ ...finding, nodes: ids, text, remedy }];
 }
 

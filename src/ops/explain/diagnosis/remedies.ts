@@ -182,7 +182,14 @@ export function mountMissingVolumes(cluster: ClusterStatus): readonly RemedyStep
   const ids = cluster.nodes.filter(({ status }) => status?.lastIndex === 0).map(({ id }) => id);
   if (ids.length === 0 || isLocal(cluster)) return [];
   const when = `if the volume of ${joinWithConjunction(ids, 'or')} is missing`;
-  return [{ ...onMachines(cluster, ids, 'stop the node, mount its data volume, start it again, and skip the next steps'), when }];
+  return [{ ...onPlatform(cluster, ids, `${describeRemount(cluster)}, then skip the next steps`), when }];
+}
+
+export function describeRemount({ deployment }: ClusterStatus): string {
+  if (deployment?.platform === 'compose') return 'start the project under the name that its volumes have (docker volume ls)';
+  if (deployment?.platform === 'kubernetes')
+    return `bind the pod's claim to its old volume (kubectl -n ${deployment.namespace} get pvc,pv)`;
+  return 'stop the node, mount its data volume, and start it again';
 }
 
 export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);

@@ -31,6 +31,9 @@ export function judgePeer(own: PeerView, { peer, list, hasAddress }: PeerClaim):
     return `${peer} is not a member: ${self} has ${namesOf(members)} as members; raftkv-tui member add adds a node`;
   if (list === null || own.list === null || !hasVoterListConflict(list, own.list)) return null;
   const lists = `${peer} counts ${namesOf(list.voters)} as voters, ${self} counts ${namesOf(own.list.voters)}`;
+  // A node with `joins` leaves itself out of its first list.
+  if (list.since === 0 && !hasVoterListConflict(including(list, peer), including(own.list, self)))
+    return `${lists}: at least one of them waits to join, and needs a member that has the cluster's data`;
   return `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`;
 }
 
@@ -42,6 +45,8 @@ export function isOutgrown(own: Pick<MembershipHistory, 'since' | 'current'>, pe
   if (list.since === 0) return false;
   return own.since === 0 || (list.voters.includes(peer) && own.current.removed?.includes(peer) !== true);
 }
+
+const including = (list: VoterList, id: NodeId): VoterList => ({ ...list, voters: [...new Set([...list.voters, id])] });
 
 /** Percent-encoded, because a name from a peer may have any characters. */
 const namesOf = (names: readonly NodeId[]): string => names.map(encodeURIComponent).join(', ');

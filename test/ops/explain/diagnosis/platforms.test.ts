@@ -1,6 +1,6 @@
 /** Remedies fit the set-up that `init` has written, and findings claim only what is known. */
 import { expect, it } from 'vitest';
-import { asNodeId } from '../../../../src/base/brand.ts';
+import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { refillNodes } from '../../../../src/ops/explain/diagnosis/remedies.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
@@ -60,4 +60,23 @@ it.each<readonly [ClusterStatus['deployment'], string, string]>([
   [KUBERNETES, 'kv-3b', 'kubectl -n shop delete pvc data-kv-3 --wait=false && kubectl -n shop delete pod kv-3)'],
 ])('refills a node with the commands of %j', (deployment, id, command) => {
   expect(refillNodes({ ...three, deployment }, [id])).toMatchObject([{ text: expect.stringContaining(command) }]);
+});
+
+it('offers an empty store only when every member answers without data', () => {
+  const empty = three.nodes.reduce<ClusterStatus>(
+    (cluster, { id }) => {
+      const voters = three.nodes.map((node) => node.id).filter((other) => other !== id);
+      return withNode(
+        cluster,
+        id,
+        {},
+        { lastIndex: asLogIndex(0), waitsFor: 'it waits', configuration: { voters, outgoing: [], learners: [id] } },
+      );
+    },
+    { ...three, deployment: { platform: 'compose' } },
+  );
+  expect(examine(empty)).toMatchObject([{ fix: expect.stringMatching(/docker volume ls.*recover --live --empty/) }]);
+  const fix = examine(withNode(empty, 'n3', { state: 'down' }, null))[0]?.fix;
+  expect(fix).toContain('docker compose up --detach n3');
+  expect(fix).not.toContain('--empty');
 });

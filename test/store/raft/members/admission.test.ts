@@ -38,3 +38,9 @@ it('takes the only voter for outgrown unless its own log explains the peer', () 
   expect(isOutgrown(alone(4), n2, list(4, [n1]))).toBe(false);
   expect(isOutgrown(alone(0), n2, list(0, [n1]))).toBe(false);
 });
+
+it('blames no node.json when two nodes with the same members wait to join', () => {
+  const own = { self: n1, members: [n1, n2, n3], list: list(0, [n2, n3]), decidesAlone: false };
+  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1, n3]) })).toContain('waits to join');
+  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1]) })).toContain('node.json');
+});
