@@ -35,6 +35,8 @@ export function composeFiles(
   { configs, image }: DeploymentPlan,
   { project, rootless }: DeploymentOn<'compose'>,
 ): readonly DeploymentFile[] {
+  // The option z lets containers read a mount under SELinux. In an older folder, it would make `up` restart all nodes at once.
+  const hasLabels = project !== undefined;
   const text = `${REWRITTEN}
 # Set the image in .env, and make other changes in compose.override.yaml.
 x-container: &container
@@ -46,9 +48,8 @@ x-container: &container
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
-# The option z of a mount lets containers read it under SELinux.
 services:
-${configs.map((config) => nodeService(config, configs)).join('\n')}
+${configs.map((config) => nodeService(config, configs, hasLabels)).join('\n')}
   # docker compose run --rm ${OPERATOR} status
   ${OPERATOR}:
     <<: *container
@@ -56,7 +57,7 @@ ${configs.map((config) => nodeService(config, configs)).join('\n')}
     entrypoint: ["raftkv-tui", "--cluster", "${OPERATOR_MOUNT}"]
     command: ["status"]
     working_dir: ${OPERATOR_MOUNT}
-    volumes: [".:${OPERATOR_MOUNT}:z"]
+    volumes: [".:${OPERATOR_MOUNT}${hasLabels ? ':z' : ''}"]
 
 volumes:
 ${configs.map(({ id }) => `  ${id}-data:\n`).join('')}`;
@@ -71,7 +72,7 @@ ${project === undefined ? '' : projectLines}`;
   ];
 }
 
-function nodeService(config: NodeConfig, all: readonly NodeConfig[]): string {
+function nodeService(config: NodeConfig, all: readonly NodeConfig[], hasLabels: boolean): string {
   const { id, hostNames = [], listen, members } = config;
   const machines = members.map(machineOf);
   const host = machines.find((each) => each.id === id)?.host ?? id;
@@ -91,7 +92,7 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[]): string {
       default:
         aliases: ${yaml([host, ...hostNames.filter((name) => isIP(name.replace(/^\[|\]$/g, '')) === 0)])}
     ports: ${yaml(published.map((port) => `127.0.0.1:${port}:${port}`))}
-    volumes: ${yaml([`./${id}:${CONFIG_DIR}:ro,z`, `${id}-data:${STATE_DIR}`])}
+    volumes: ${yaml([`./${id}:${CONFIG_DIR}:ro${hasLabels ? ',z' : ''}`, `${id}-data:${STATE_DIR}`])}
     ulimits:
       nofile: ${OPEN_FILES}
     healthcheck:

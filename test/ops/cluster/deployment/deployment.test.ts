@@ -175,12 +175,13 @@ it('names the Compose project of a new folder for good, and never that of an old
     await cli('sync --offline --cluster', at(''));
     return text('.env');
   };
+  expect(text('compose.yaml')).toMatch(/\/etc\/raftkv:ro,z.*\/cluster:z/s);
   const variables = text('.env');
   expect(variables).toMatch(/^COMPOSE_PROJECT_NAME=raftkv-my-store-\w{6}$/m);
   expect(await rewriteVariables()).toBe(variables);
   writeFileSync(at('deployment.json'), '{"platform":"compose"}');
   expect(await rewriteVariables()).not.toContain('COMPOSE_PROJECT_NAME');
-  expect(text('compose.yaml')).toMatch(/\/etc\/raftkv:ro,z.*\/cluster:z/s);
+  expect(text('compose.yaml')).not.toMatch(/[:,]z"/);
 });
 
 it('dials a node of Compose at the port that it publishes, and then by its name', async () => {
