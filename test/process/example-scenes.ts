@@ -81,7 +81,7 @@ const MACHINES: Scene = {
       before: 'raftkv-tui init --node n1=127.0.0.1:$PORT1 --etcd-api --etcd-port $PORT5 --out prod',
     },
     {
-      lines: /^(sync|backup) .*\.\/prod|^attach wss:/,
+      lines: /^(sync|backup|recover|restore) .*\.\/prod|^attach wss:/,
       before: `
         rm -r prod && raftkv-tui init --node n1=127.0.0.1:$PORT1 --node n2=127.0.0.1:$PORT2 --out prod
         ${startNode('n1')}
