@@ -136,8 +136,10 @@ async function expire(site: Site, id: string): Promise<string> {
     id,
     site.host(id),
   ]);
-  // A reload would refuse it.
-  await site.restart(id);
+  // A reload would refuse it. Together with those of the next troubles, this restart would look like a loop.
+  await site.end(id, 'SIGTERM');
+  rmSync(site.path(id, 'data/runs.json'));
+  site.start(id);
   return id;
 }
 

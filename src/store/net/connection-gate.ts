@@ -15,6 +15,7 @@ import {
   type PeerRoute,
   SUCCESSOR_HEADER,
 } from './handshake-authenticator.ts';
+import { DISK_HEADERS } from './peers/disk-messages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER, LIMIT_HEADER, SERVER_FEATURE_HEADERS } from './rpc/connection-features.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
@@ -123,7 +124,7 @@ export class ConnectionGate {
       this.#refusals.clear();
     }
     const address = socket.remoteAddress ?? 'unknown';
-    const node = headers[PEER_HANDSHAKE_HEADERS.node];
+    const node = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     const key = `${address} ${String(node)} ${hint}`;
     if (this.#refusals.has(key) || this.#refusals.size >= LOGGED_REFUSALS) return;
     this.#refusals.add(key);

@@ -214,7 +214,7 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
       };
     }
     const answers = describeAllAnswers(cluster, nodes);
-    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority, or lacks an intermediate certificate`;
+    const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority, or lacks a part of the chain`;
     const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart');
     // A node that this program does not trust either cannot prove which cluster it belongs to.
     if (cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) || answers.length === 0)

@@ -42,7 +42,9 @@ export function addStartProblems(
       const verdict = describeVerdict(id, problems);
       const isFailing = isRunning && problems.some(isError);
       if (finding !== undefined) {
-        const unsaid = problems.filter(({ text }) => !finding.evidence.includes(text));
+        const unsaid = (problems.some(isError) ? problems.filter(({ level }) => level !== 'note') : problems).filter(
+          ({ text }) => !finding.evidence.includes(text),
+        );
         findings[at] = {
           ...finding,
           severity: isFailing ? 'error' : finding.severity,

@@ -14,8 +14,8 @@ const RECENT_MS = 120_000;
 interface Symptom {
   readonly verb: string;
   readonly advice: string;
-  /** Null if the link does not have the symptom. */
-  readonly describe: (link: PeerConnectionStatus, status: MemberStatus) => string | null;
+  /** Null if the link does not have the symptom. `stalledMs` is the longest recent stall of either end. */
+  readonly describe: (link: PeerConnectionStatus, status: MemberStatus, stalledMs: number) => string | null;
 }
 
 const SYMPTOMS: readonly Symptom[] = [
@@ -29,8 +29,8 @@ const SYMPTOMS: readonly Symptom[] = [
   {
     verb: 'are slow',
     advice: 'unless a node stalls, check the latency and the bandwidth between them; if that delay is normal, raise electionMs',
-    describe: ({ rttMs }, status) =>
-      rttMs !== null && rttMs > electionTimeoutMsOf(status) / 2
+    describe: ({ rttMs }, status, stalledMs) =>
+      rttMs !== null && rttMs > Math.max(stalledMs, electionTimeoutMsOf(status) / 2)
         ? `has a round trip of ${Math.round(rttMs)} ms, at an election timeout of ${Math.round(electionTimeoutMsOf(status))} ms`
         : null,
   },
@@ -43,7 +43,8 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
   return SYMPTOMS.flatMap(({ advice, describe, verb }) => {
     const links = nodes.flatMap(({ id, status }) =>
       status.links.flatMap((link) => {
-        const text = describe(link, status);
+        const ends = nodes.filter((node) => node.id === id || node.id === link.peer);
+        const text = describe(link, status, Math.max(...ends.map((node) => node.status.loopDelay.maxMs)));
         return text === null
           ? []
           : [{ ends: [id, link.peer] as const, text: `The connection from ${id} to ${link.peer} ${text}.` }];

@@ -101,9 +101,11 @@ it.each([
   [{ runningShare: 0.05, waitingShare: 0.6 }, /CPU limit/],
   [{ runningShare: 0.9, waitingShare: 0 }, /fewer or smaller requests/],
   [{ runningShare: 0.02, waitingShare: 0 }, /pauses of the process/],
-])('does not blame the disk of a process that stalls with %j', (scheduling, fix) => {
+])('does not blame the disk or the links of a process that stalls with %j', (scheduling, fix) => {
   const slow = { scheduling, loopDelay: { p99Ms: 500, maxMs: 600 }, sync: { p50Ms: 1, p99Ms: 550, maxMs: 600, count: 99 } };
-  expect(examine(withNode(three, 'n3', {}, slow))).toMatchObject([{ kind: 'busy-node', fix: expect.stringMatching(fix) }]);
+  expect(examine(withNode(withLinks(/n3/, { rttMs: 500 }), 'n3', {}, slow))).toMatchObject([
+    { kind: 'busy-node', fix: expect.stringMatching(fix) },
+  ]);
 });
 
 it('does not call a node down that its peers hear, and shows both directions', () => {
