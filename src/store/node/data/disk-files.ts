@@ -82,8 +82,11 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
     return own;
   } catch (error) {
     // If only the sync of the new name has failed, the next start may find either run, so the node can claim neither.
-    const isNamed = read(place, DISK_FILE, schema, () => {})?.history.runs.at(-1)?.id === run.id;
-    if (isNamed) throw toStorageError(toError(error), join(place.dataDir, DISK_FILE));
+    const left = read(place, DISK_FILE, schema, () => {})?.history;
+    const isNamed = left?.runs.at(-1)?.id === run.id;
+    // The next start would present that id, and the peers would take it for a disk that this one has replaced.
+    const hasOtherId = left !== undefined && left.disk !== history.disk;
+    if (isNamed || hasOtherId) throw toStorageError(toError(error), join(place.dataDir, DISK_FILE));
     // A node must start on a full disk. It then continues its last run.
     log('warn', `cannot write ${DISK_FILE}`, { error: errorMessageOf(error) });
     return { history, ...kept };
