@@ -16,6 +16,7 @@ import { withOneLife } from '../../client/life.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
+import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import { recognizePods } from './deployment/pod-names.ts';
 import {
@@ -214,12 +215,10 @@ function describeFailures(failures: readonly { readonly url: string; readonly re
 function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | undefined): string | undefined {
   const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
   if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
-  const stale = found.filter(({ clusterId }) => found.some(({ configuredId }) => configuredId === clusterId)).map(({ id }) => id);
-  if (stale.length > 0)
-    throw new ClusterError(
-      `Nothing was done. ${mix}\nThe cluster was restored or recovered without the data of ${stale.join(', ')}. If that command was ` +
-        'interrupted, repeat it. Otherwise stop each such node, or restart it with an empty data folder.',
-    );
+  const waiting = found.flatMap(({ halted }) =>
+    halted?.cause === 'left-cluster' || halted?.cause === 'replaced-cluster' ? halted.detail : [],
+  );
+  if (waiting.length > 0) throw new ClusterError([`Nothing was done. ${mix}`, ...waiting].join('\n'));
   const next =
     operatorDir === undefined
       ? 'give only the URLs of the right one.'
@@ -233,6 +232,7 @@ interface NodeIdentity {
   readonly cluster: string;
   readonly clusterId: string | undefined;
   readonly configuredId: string | undefined;
+  readonly halted: MemberStatus['halted'];
   readonly life: string | undefined;
   readonly limitedToken: NamedRules | undefined;
   /** The cluster's members as this node reports them. A node of release 0.1.0 reports only itself. */
@@ -275,6 +275,7 @@ async function identify(
         cluster: status.cluster,
         clusterId: connection.clusterId,
         configuredId,
+        halted: status.halted,
         life: status.life,
         members,
         limitedToken,

@@ -8,6 +8,7 @@ export const HALT_CAUSES = [
   'second-copy',
   'log-conflict',
   'left-cluster',
+  'replaced-cluster',
 ] as const;
 
 export interface Halt {
@@ -50,6 +51,12 @@ export function describeHalt(id: string, { cause, file, peer, address, index }: 
       return (
         `${id} does not serve: it has left its cluster for a restore or a recovery, and waits for the new one. Its data are intact. ` +
         'If that command was interrupted, repeat it, or continue with the present data: raftkv-tui recover --live'
+      );
+    case 'replaced-cluster':
+      return (
+        `${id} does not serve: its data are from before the restore or recovery in which ${peer} took part. They are intact, and ` +
+        `${backup} saves them, given only this node's --url. Restart ${id} with an empty data folder, or stop it if it was removed. ` +
+        'If the new cluster has lost its majority, run raftkv-tui recover --live'
       );
     case 'log-conflict':
       return (

@@ -267,7 +267,15 @@ export class RecoveryRun {
     const { world } = this;
     const [members, voters] = [this.#serving, this.#leader?.replica?.log.configuration.voters.length ?? 0];
     const returning = members.find((machine) => this.#lostVolumes.has(machine));
-    if (returning !== undefined && voters > 2) {
+    const keeper = members.find((machine) => !this.#lostVolumes.has(machine)) ?? returning;
+    const others = members.filter((machine) => machine !== keeper && this.#lostVolumes.has(machine));
+    if (keeper !== undefined && keeper.id !== 'added' && 2 * others.length > voters && world.chance(0.5)) {
+      // The volumes were only missing, and most of them come back.
+      this.#keys = this.#keys.filter((key) => has(keeper, key));
+      for (const machine of others) machine.mount(this.#lostVolumes.get(machine));
+      await world.pass(4_000);
+      await this.#finish();
+    } else if (returning !== undefined && voters > 2) {
       returning.mount(this.#lostVolumes.get(returning));
       await world.pass(2_000);
       world.demand(!isInNewCluster(returning), 'a node with an old log does not join');

@@ -34,6 +34,7 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
   return [
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
     ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
+    ...haltedBy('replaced-cluster').map(describeReplaced),
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
     ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
@@ -107,6 +108,20 @@ function findUnfinishedRecovery(cluster: ClusterStatus, nodes: readonly Reportin
     })),
   ];
   return [{ ...HALTED, nodes: ids, text, evidence: nodes.flatMap(describeData), remedy }];
+}
+
+function describeReplaced(node: ReportingNode): Finding {
+  const { id, status } = node;
+  return {
+    ...HALTED,
+    nodes: [id],
+    text: `${id} does not serve: its data are from before a restore or a recovery.`,
+    evidence: [`${status.halted?.peer} has answered from the new cluster.`, ...describeData(node)],
+    remedy: [
+      byHand(`restart ${id} with an empty data folder, or stop it if it was removed`),
+      { ...runCommand('recover', '--live'), when: 'if the new cluster has lost its majority' },
+    ],
+  };
 }
 
 function describeConflict({ id, status: { halted } }: ReportingNode): Finding {

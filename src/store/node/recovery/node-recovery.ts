@@ -79,23 +79,25 @@ export class NodeRecovery {
   /** Tells peers with another cluster id about this node's cluster. */
   headers(): Readonly<Record<string, string>> {
     const { configuredId, successor } = this.#record;
-    if (successor === undefined || this.#options.replica().halted !== null) return {};
+    const { halted, log } = this.#options.replica();
+    if (successor === undefined || halted !== null || log.lastIndex === 0) return {};
     return { [SUCCESSOR_HEADER]: encodeDiskHeader({ configuredId, successor }) };
   }
 
-  /** Called with that header of an authenticated peer. */
-  onSuccessor(header: unknown): void {
-    if (header === undefined || this.#step !== null || this.#isStopped) return;
+  /** Called with that header of an authenticated peer. Returns true if this node keeps a log of an earlier cluster. */
+  onSuccessor(header: unknown): boolean {
+    if (header === undefined || this.#step !== null || this.#isStopped) return false;
     const { configuredId, successor } = decodeHeader(recordSchema(), header) ?? {};
     const own = this.#record;
-    if (successor === undefined || configuredId !== own.configuredId) return;
+    if (successor === undefined || configuredId !== own.configuredId) return false;
     const isLater = successor.origin > Math.max(own.successor?.origin ?? 0, own.departure?.after ?? 0);
     const { disk, log } = this.#options.replica();
     const isFree = own.departure !== undefined || disk.state === 'empty' || log.lastIndex === 0;
-    if (!isLater || !isFree) return;
+    if (!isLater || !isFree) return isLater;
     this.#exclusively(() => this.#switchTo(successor, ['set-aside'])).catch((error: unknown) =>
       this.#options.log('warn', 'cannot join the new cluster', { error: errorMessageOf(error) }),
     );
+    return false;
   }
 
   /** Resolves when nothing more is written. */

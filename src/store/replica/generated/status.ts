@@ -118,7 +118,7 @@ export interface MemberStatus {
   readonly life?: string | undefined;
   /** Only while the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy. */
   readonly halted?: {
-    readonly cause: "files-removed" | "files-replaced" | "older-disk" | "second-copy" | "log-conflict" | "left-cluster";
+    readonly cause: "files-removed" | "files-replaced" | "older-disk" | "second-copy" | "log-conflict" | "left-cluster" | "replaced-cluster";
     readonly file?: string | undefined;
     readonly peer?: NodeId | undefined;
     readonly address?: string | undefined;

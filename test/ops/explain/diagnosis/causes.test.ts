@@ -89,6 +89,11 @@ it.each<readonly [string, ClusterStatus, RegExp]>([
   ],
   ['a distant node', withLinks(/n3/, { rttMs: 900 }), /of n3 .* are slow/],
   [
+    'a volume from before a recovery',
+    withNode(three, 'n3', {}, { halted: { cause: 'replaced-cluster', detail: '' } }),
+    /from before a restore/,
+  ],
+  [
     'an interrupted recovery',
     withNode(three, 'n3', {}, { halted: { cause: 'left-cluster', detail: '' } }),
     /n3 has left the cluster/,
