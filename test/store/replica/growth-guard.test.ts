@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryLimitMonitor } from '../../../src/store/node/process/memory-limit-monitor.ts';
 import { GrowthGuard, type MemoryLimitUsage } from '../../../src/store/replica/growth-guard.ts';
 
@@ -68,4 +68,14 @@ it('names the quota when the quota and the memory are both used up', () => {
   const { guard, use } = guardWith(MIB);
   use(0.99);
   expect(guard.shortage(MIB)?.detail).toContain('quota');
+});
+
+it('keeps measuring memory while the process can open no file', () => {
+  const monitor = new MemoryLimitMonitor(1);
+  const { length } = monitor.uses(0);
+  const usage = vi.spyOn(process, 'memoryUsage').mockImplementation(() => {
+    throw new Error('EMFILE: too many open files, uv_resident_set_memory');
+  });
+  onTestFinished(() => usage.mockRestore());
+  expect(monitor.uses(0)).toHaveLength(length);
 });

@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 import { readProcFile } from '../../../base/platform.ts';
 import { MEMORY_WARNING_SHARE, type MemoryLimitUsage } from '../../replica/growth-guard.ts';
 import { readMemoryLimitBytes } from '../health/cgroup.ts';
+import { measureBufferBytes, measureResidentBytes } from './memory-usage.ts';
 import { ReusableMemory } from './reusable-memory.ts';
 
 interface ProcessLimit {
@@ -39,6 +40,8 @@ export class MemoryLimitMonitor {
   readonly #reusable = new Map<string, ReusableMemory>();
   /** The largest size of the data since the last collection. */
   #uncollectedPeakBytes = 0;
+  /** Stands in while the process can open no file. */
+  #lastStatus = '';
   #group = { limitBytes: 0, readAt: Number.NEGATIVE_INFINITY };
 
   constructor(nodesHere: number) {
@@ -58,8 +61,9 @@ export class MemoryLimitMonitor {
     const groupBytes = this.#readGroupLimit();
     const isConstrained = groupBytes < machineBytes;
     const heap = getHeapStatistics();
-    const status = readProcFile('self/status').toString();
-    const { arrayBuffers } = process.memoryUsage();
+    const status = readProcFile('self/status').toString() || this.#lastStatus;
+    this.#lastStatus = status;
+    const arrayBuffers = measureBufferBytes();
     const memory = {
       limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
       usedBytes: privateBytes(status) * this.#nodesHere,
@@ -124,7 +128,7 @@ function limitIn(limits: string, name: string): number | null {
 
 /** Leaves out the pages of the program file: all nodes on a machine share those, and the system can reload them. */
 function privateBytes(status: string): number {
-  return counterIn(status, 'RssAnon') + counterIn(status, 'RssShmem') || process.memoryUsage.rss();
+  return counterIn(status, 'RssAnon') + counterIn(status, 'RssShmem') || measureResidentBytes();
 }
 
 const counterIn = (status: string, counter: string): number =>

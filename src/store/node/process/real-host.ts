@@ -26,6 +26,7 @@ import { createTraceClock } from '../trace/trace-clock.ts';
 import { countNodesHere } from './capacity.ts';
 import { EventLoopDelayMonitor } from './event-loop-delay-monitor.ts';
 import { collectGarbage, MemoryLimitMonitor } from './memory-limit-monitor.ts';
+import { measureResidentBytes } from './memory-usage.ts';
 import { OpenFileMonitor } from './open-file-monitor.ts';
 import { systemClock } from './real-clock.ts';
 
@@ -83,7 +84,7 @@ function monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor {
     usage: () => {
       const { user, system } = process.cpuUsage();
       const processor = { userMs: user / 1_000, systemMs: system / 1_000 };
-      return { loopDelay: loop.delay(), memoryBytes: process.memoryUsage.rss(), processor };
+      return { loopDelay: loop.delay(), memoryBytes: measureResidentBytes(), processor };
     },
     stop: () => {
       loop.stop();
