@@ -75,10 +75,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   } catch (error) {
     const { message } = toError(error);
     log('error', 'cannot start', { error: message });
-    await reportFailedStart(
-      configFile,
-      [message.replace(/\.$/, ''), ...problems.map(({ text }) => `Its check found that ${text}`)].join('. '),
-    );
+    await reportFailedStart(configFile, message, problems);
     if (error instanceof NodeConfigError) return EXIT.config;
     return isDiskError(error) ? EXIT.disk : EXIT.failed;
   }

@@ -14,6 +14,7 @@ const BATCH_CALLS = 'x-raftkv-batch-calls';
 export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
 const BINARY_KEYS = 'x-raftkv-binary-keys';
+const FAILED_STARTS = 'x-raftkv-failed-starts';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
 export const CLIENT_FEATURE_HEADERS = {
@@ -22,11 +23,12 @@ export const CLIENT_FEATURE_HEADERS = {
   [BINARY_KEYS]: '1',
 } as const;
 
-/** Tell the client the maximum frame size, how many calls fit in one frame, and how many writes in one `kv.batch`. */
+/** Headers of the server's response that tell the client what the server accepts. */
 export const SERVER_FEATURE_HEADERS = {
   [FRAME_BYTES]: `${LIMITS.frameBytes}`,
   [BATCH_CALLS]: `${LIMITS.batchCalls}`,
   [BATCH_WRITES_HEADER]: `${LIMITS.batchWrites}`,
+  [FAILED_STARTS]: '1',
 } as const;
 
 export interface ConnectionFeatures {
@@ -50,6 +52,8 @@ export interface ConnectionFeatures {
   readonly sharesNotices: boolean;
   /** Whether the client can continue a range after a key that is not UTF-8. */
   readonly sendsBinaryKeys: boolean;
+  /** Whether the node has the method `node.noteFailedStart`. */
+  readonly notesFailedStarts: boolean;
   /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
   readonly stream: Duplex | null;
   /** Whether this end has accepted the connection, and so sends its frames without a mask. */
@@ -65,6 +69,7 @@ const NO_FEATURES: ConnectionFeatures = {
   batchWrites: 1,
   sharesNotices: false,
   sendsBinaryKeys: false,
+  notesFailedStarts: false,
   stream: null,
   isServer: false,
 };
@@ -86,6 +91,7 @@ export function rememberConnectionFeatures(
     batchWrites: Math.min(countIn(headers[BATCH_WRITES_HEADER]) ?? 1, LIMITS.batchWrites),
     sharesNotices: headers[SHARED_NOTICES] === '1',
     sendsBinaryKeys: headers[BINARY_KEYS] === '1',
+    notesFailedStarts: headers[FAILED_STARTS] === '1',
     stream,
     isServer,
   });

@@ -112,6 +112,10 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).sharesNotices;
   }
 
+  get notesFailedStarts(): boolean {
+    return connectionFeatures(this.#socket).notesFailedStarts;
+  }
+
   get sendsBinaryKeys(): boolean {
     return connectionFeatures(this.#socket).sendsBinaryKeys;
   }

@@ -140,13 +140,13 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
   return [];
 }
 
-/** A node that has data can start on a full disk. */
+/** A node that has data can start on a full disk, but the lock of its folder needs an inode. */
 async function checkRoom(dir: string): Promise<readonly StartProblem[]> {
   const { freeBytes = MIN_FREE_BYTES, freeInodes = MIN_INODES } = (await measureSpace(dir)) ?? {};
   const lack = (text: string, remedy: string): readonly StartProblem[] => [
-    { topic: 'room', level: 'warning', text: `the disk of ${dir} ${text}`, remedy },
+    { topic: 'room', level: freeInodes === 0 ? 'error' : 'warning', text: `the disk of ${dir} ${text}`, remedy },
   ];
-  if (freeBytes < MIN_FREE_BYTES)
+  if (freeBytes < MIN_FREE_BYTES && freeInodes > 0)
     return lack(`is full: ${formatByteSize(freeBytes)} are free`, 'free space on that disk, or enlarge it');
   if (freeInodes >= MIN_INODES) return [];
   return lack(

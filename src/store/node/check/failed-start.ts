@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../net/connect.ts';
+import type { StartProblem } from '../../replica/status.ts';
 import { parseFirstAccessToken } from '../config/access-tokens.ts';
 import { NodeConfig } from '../config/config.ts';
 import { expandVariables } from '../config/config-variables.ts';
@@ -13,7 +14,7 @@ const TIMEOUT_MS = 1_000;
 const MAX_ERROR_LENGTH = 1_000;
 
 /** Reads only what it needs of the configuration, since the rest may be the reason. Never rejects. */
-export async function reportFailedStart(file: string, error: string): Promise<void> {
+export async function reportFailedStart(file: string, error: string, problems: readonly StartProblem[]): Promise<void> {
   const folder = dirname(resolve(file));
   const read = (path: string): string => editedText(readFileSync(resolve(folder, path)));
   try {
@@ -34,12 +35,24 @@ export async function reportFailedStart(file: string, error: string): Promise<vo
           { handlers: new Map(), log: () => {} },
           REAL_DIAL_HOST,
         );
+        if (!socket.notesFailedStarts) return socket.close();
         await socket
-          .request('node.noteFailedStart', { node: id, error: error.slice(0, MAX_ERROR_LENGTH) }, TIMEOUT_MS)
+          .request('node.noteFailedStart', { node: id, error: describeFailure(error, problems) }, TIMEOUT_MS)
           .finally(() => socket.close());
       }),
     );
   } catch {
     // The node's own log has the error.
   }
+}
+
+function describeFailure(error: string, problems: readonly StartProblem[]): string {
+  const found = problems.flatMap(({ remedy, text }) => [
+    `Its check found that ${text}`,
+    ...(remedy === undefined ? [] : [`To fix that, ${remedy}`]),
+  ]);
+  return [error, ...found]
+    .map((sentence) => sentence.replace(/\.?$/, '.'))
+    .join(' ')
+    .slice(0, MAX_ERROR_LENGTH);
 }

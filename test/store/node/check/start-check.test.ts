@@ -7,9 +7,12 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statfsSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +26,8 @@ import {
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../../../src/ops/cluster/files/ports.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { ConnectionGate } from '../../../../src/store/net/connection-gate.ts';
+import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
@@ -139,10 +144,35 @@ it.runIf(process.getuid?.() === 0)("judges the data folder for the node's user w
 it('tells a peer why a start has failed, also if the configuration is the reason', async () => {
   const { tls, tokens } = await start('n2');
   configure({ dataDri: 'data' });
-  await reportFailedStart(at('n1/node.json'), 'a typo');
+  await reportFailedStart(at('n1/node.json'), 'a typo.', [
+    { topic: 'room', level: 'error', text: 'it is full', remedy: 'free space' },
+  ]);
   const access = { url: `wss://127.0.0.1:${ports[1]}/`, token: tokens.client, tls };
   const socket = await connectRpcSocket(access, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
   expect(await socket.request('node.status', {}, 5_000)).toMatchObject({
-    links: [{ peer: 'n1', failedStart: { text: 'a typo' } }],
+    links: [{ peer: 'n1', failedStart: { text: 'a typo. Its check found that it is full. To fix that, free space.' } }],
   });
+});
+
+it('sends no report to a peer that has not announced that it takes one', async () => {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const handshake = vi.spyOn(ConnectionGate.prototype, 'clientHeaders', 'get').mockReturnValue({});
+  await start('n2');
+  const request = vi.spyOn(RpcSocket.prototype, 'request');
+  await reportFailedStart(at('n1/node.json'), 'a typo', []);
+  expect(handshake).toHaveBeenCalled();
+  expect(request).not.toHaveBeenCalled();
+});
+
+it.each([
+  [0, /^error: .* has no free inodes/],
+  [1, /^warning: .* almost no free inodes/],
+])('judges a disk with %i free inodes', async (ffree, text) => {
+  const statfs = vi.spyOn(fs, 'statfs').mockResolvedValue({ ...statfsSync(root), files: 100, ffree });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    statfs.mockRestore();
+    syncBuiltinESMExports();
+  });
+  expect(await check()).toMatch(text);
 });
