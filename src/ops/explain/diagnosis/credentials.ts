@@ -220,11 +220,12 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
     if (cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) || answers.length === 0)
       return { ...finding, nodes, text: `${text}.`, evidence: [...answers, ...evidence], remedy: [replace] };
     const stop = {
-      ...onMachines(cluster, nodes, `stop that node, and start ${list(nodes)}`),
-      when: 'if it is a node of another cluster',
+      ...onMachines(cluster, nodes, `stop that node, and start ${list(nodes)} with the files of this cluster`),
+      when: 'if it is a node of another cluster, or from another run of init',
     };
+    const renew = { ...replace, when: 'if its node.json has the same clusterId as the other members' };
     const either = `${text}, or a node of another cluster has its address.`;
-    return { ...finding, nodes, text: either, evidence: [...answers, ...evidence], remedy: [replace, stop] };
+    return { ...finding, nodes, text: either, evidence: [...answers, ...evidence], remedy: [renew, stop] };
   });
 }
 

@@ -76,7 +76,8 @@ export function listRecentErrors(cluster: ClusterStatus, audit: ClusterAudit | u
   return cluster.nodes.flatMap(({ id }) => {
     // The links to the members work, so what was logged about them is over.
     const isCurrent = (text: string): boolean => !cluster.nodes.some((peer) => /peer: ([^,)]+)/.exec(text)?.[1] === peer.id);
-    const last = audit?.checks?.get(id)?.errors.findLast(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text));
-    return last === undefined ? [] : [`${id} logged ${formatAge(last.agoMs)} ago: ${last.text}`];
+    // The last line is often only the consequence of an earlier one.
+    const recent = audit?.checks?.get(id)?.errors.filter(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text)) ?? [];
+    return recent.map(({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${text}`);
   });
 }

@@ -14,7 +14,7 @@ import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts'
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { addressOf, isLocal, onMachines, startNodes } from './remedies.ts';
+import { addressOf, describeCheck, isLocal, onMachines, onPlatform, startNodes } from './remedies.ts';
 import { isConnected, isReporting, observeConnectivity, reportOn } from './reports.ts';
 
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
@@ -51,9 +51,14 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     return { ...down, text: `${id} is paused.`, nodeState: 'paused', remedy: [runCommand('resume', id)] };
   }
   const cause = exitReason ?? silence;
-  const remedy = [...repairsBeforeStart(cluster, id, exitReason ?? ''), startNodes(cluster, [id])];
+  const hasFailedStart = describeFailedStart(cluster, id).length > 0;
+  const repairs =
+    hasFailedStart && exitReason === undefined
+      ? [onPlatform(cluster, [id], `fix the error with which ${id} failed to start, and ${describeCheck(cluster, id)}`)]
+      : repairsBeforeStart(cluster, id, exitReason ?? '');
+  const remedy = [...repairs, startNodes(cluster, [id])];
   const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
-  const isCertain = isLocal(cluster) || describeFailedStart(cluster, id).length > 0;
+  const isCertain = isLocal(cluster) || hasFailedStart;
   const doubt = `It looks the same if ${id} is still loading its data, listens elsewhere, or is behind a firewall that rejects connections.`;
   return {
     ...down,

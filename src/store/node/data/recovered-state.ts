@@ -2,6 +2,7 @@
 import { originOf } from '../../replica/origin.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
+import { REPAIRING } from '../health/recent-errors.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 
 /** If --new-cluster stayed in a service file, a node whose disk was later replaced by an empty one would vote. */
@@ -21,6 +22,6 @@ export function isNodeStateEmpty({ entries, hardState, snapshot }: RecoveredNode
 export function logDamageFoundInStorage(log: NodeLogger, { damage, hardState }: RecoveredNodeState): void {
   const { term, repairFrom } = hardState;
   if (damage !== null) log('warn', 'damaged log: the entries after the damage are kept in quarantine', { ...damage });
-  if (repairFrom !== null) log('warn', 'repairing: no vote until the lost entries are restored', { since: repairFrom });
+  if (repairFrom !== null) log('warn', REPAIRING, { since: repairFrom });
   else if (damage !== null && term > 0) log('warn', 'data loss accepted by the operator', { firstLost: damage.firstLost, term });
 }

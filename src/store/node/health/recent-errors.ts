@@ -1,6 +1,9 @@
 import type { LoggedError } from '../../replica/status.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 
+export const REPAIRING = 'repairing: no vote until the lost entries are restored';
+export const REPAIRED = 'repaired: the log is complete again';
+
 const MAX_LINES = 3;
 const MAX_LENGTH = 500;
 
@@ -12,7 +15,9 @@ export class RecentErrors {
   observe(log: NodeLogger): NodeLogger {
     return (...entry) => {
       const [level, message] = entry;
-      if (level !== 'info' || message === 'handshake refused') {
+      // The end of a repair takes the place of its start.
+      const isRepaired = message === REPAIRED && this.#lines.delete(REPAIRING);
+      if (level !== 'info' || isRepaired || message === 'handshake refused') {
         this.#lines.delete(message);
         this.#lines.set(message, { at: performance.now(), entry });
         if (this.#lines.size > MAX_LINES) this.#lines.delete(this.#lines.keys().next().value ?? message);

@@ -6,6 +6,7 @@ import type { MemberStatus } from '../../replica/status.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { writeDivergenceFile } from '../data/divergence-file.ts';
 import type { NodeStorageHandles } from '../data/open-disk.ts';
+import { REPAIRED } from '../health/recent-errors.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import type { LazyMetrics } from './lazy-metrics.ts';
 
@@ -30,8 +31,7 @@ export class ReplicaReporter {
   onEvent(event: RaftEvent): void {
     const { log, metrics } = this.#options;
     metrics.loaded?.observeRaftEvent(event);
-    if (event.type === 'repair' && event.state === 'done')
-      log('info', 'repaired: the log is complete again', { since: event.since });
+    if (event.type === 'repair' && event.state === 'done') log('info', REPAIRED, { since: event.since });
     if (event.type === 'role') log('info', 'role', { ...event, type: undefined });
     if (event.type === 'snapshot') this.#onSnapshot(event);
   }

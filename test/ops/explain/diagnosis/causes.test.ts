@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeSilentNode } from '../../../../src/ops/cluster/watch/silent-nodes.ts';
-import { reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
+import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
+import { RecentErrors } from '../../../../src/store/node/health/recent-errors.ts';
 import type { AddressAnswer, MemberStatus, NodeCheck, PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
@@ -158,4 +159,26 @@ it.each([
   );
   const cluster = withLinks(/>n3/, { connected: false, failure: 'HTTP 401' });
   expect(examine(cluster, [], { credentials, errors: new Map() })[0]?.text).toMatch(text);
+});
+
+it('shows the logged cause as well as its consequence, and drops a repair that has finished', () => {
+  const errors = new RecentErrors();
+  const log = errors.observe(() => {});
+  const shown = (): readonly string[] => listRecentErrors(three, checked({ errors: errors.list() }));
+  log('warn', 'damaged log');
+  log('warn', 'repairing: no vote until the lost entries are restored');
+  expect(shown()).toEqual([expect.stringContaining('damaged log'), expect.stringContaining('repairing')]);
+  log('info', 'repaired: the log is complete again');
+  expect(shown()).toEqual([expect.stringContaining('damaged log'), expect.stringContaining('repaired')]);
+});
+
+it('asks to fix the error of a failed start before the next start', () => {
+  const cluster = withLinks(/>n3/, { connected: false, failedStart: { agoMs: 9, text: 'EACCES' } });
+  expect(examine(withNode(cluster, 'n3', { state: 'down' }, null))[0]?.fix).toMatch(/^on host-n3: fix .*--check.*start n3/);
+});
+
+it('does not offer new certificates to a node that another init has set up', () => {
+  const cluster = withLinks(/>n3/, { connected: false, failure: 'SELF_SIGNED_CERT_IN_CHAIN', answer: answering(['n3']) });
+  const { fix } = examine(withNode(cluster, 'n3', { state: 'down' }, null))[0] ?? {};
+  expect(fix).toMatch(/^if .*same clusterId.*replace ca.crt.*another run of init/);
 });
