@@ -5,6 +5,9 @@ import { classifyConnectFailure } from './connect-problem.ts';
 /** While an address keeps failing in the same way, it is probed again after this long. */
 const REPEAT_MS = 10_000;
 
+/** Either end may give up first on a stalled handshake. These failures then alternate, so an answer stays until the next one. */
+const isGivenUp = (failure: string): boolean => /no answer within|ECONNRESET/.test(failure);
+
 interface Probe {
   readonly failure: string;
   readonly startedAt: number;
@@ -31,7 +34,8 @@ export class AddressProbes {
     if (signal.aborted || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))) return;
     const known = this.#probes.get(node);
     if (known?.running || (known?.failure === failure && performance.now() - known.startedAt < REPEAT_MS)) return;
-    const probe: Probe = { failure, startedAt: performance.now(), running: null, answer: this.answerOf(node, failure) };
+    const isSame = known !== undefined && (known.failure === failure || [known.failure, failure].every(isGivenUp));
+    const probe: Probe = { failure, startedAt: performance.now(), running: null, answer: isSame ? known.answer : undefined };
     this.#probes.set(node, probe);
     probe.running = import('./probe-address.ts')
       .then(({ probeAddress }) => probeAddress(url, signal))

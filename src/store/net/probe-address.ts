@@ -35,6 +35,12 @@ export async function probeAddress(url: string, signal: AbortSignal): Promise<Ad
     };
   if (plain.reply !== '') return describeReply(plain, address.protocol === 'wss:' ? ', without TLS' : '');
   if (!plain.isAccepted) return plain.isClosed ? null : { kind: 'nothing', text: 'nothing accepts or refuses a TCP connection' };
+  // Every TLS server closes the plain connection. That request fits into a small packet, which a handshake does not.
+  if (plain.isClosed && secure.isAccepted && !secure.isClosed)
+    return {
+      kind: 'closed',
+      text: 'a program reacts to a short request, but the TLS handshake stalls, as when large packets are lost (check the MTU)',
+    };
   if (plain.isClosed) return { kind: 'closed', text: 'a program accepts connections, and closes them without an answer' };
   return { kind: 'mute', text: 'a program accepts connections, but does not respond' };
 }

@@ -3,6 +3,8 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../../src/base/brand.ts';
+import { AddressProbes } from '../../../src/store/net/address-probes.ts';
 import { probeAddress } from '../../../src/store/net/probe-address.ts';
 import { create, setUpRealNodes, urlOf } from '../node/real-nodes.ts';
 
@@ -32,6 +34,12 @@ it.each<readonly [string, () => Server, string, RegExp]>([
     /"SSH-2.0-x\?"/,
   ],
   ['a proxy without a target', () => createServer((socket) => socket.destroy()), 'closed', /closes them/],
+  [
+    'a path on which only the short request arrives',
+    () => createServer((socket) => ignoreErrors(socket).on('data', (bytes) => bytes.includes('GET /') && socket.destroy())),
+    'closed',
+    /TLS handshake stalls.*MTU/,
+  ],
   ['a silent listener', () => createServer(ignoreErrors), 'mute', /does not respond/],
 ])('describes %s', async (_, createListener, kind, text) => {
   const server = createListener();
@@ -44,4 +52,18 @@ it.each<readonly [string, () => Server, string, RegExp]>([
 it('recognizes a node', async () => {
   await create(['n1']);
   expect(await probe(urlOf('n1'))).toEqual({ kind: 'node', text: 'a node of raftkv-tui answers' });
+});
+
+it('keeps an answer whichever end gives up on the handshake, but not for another failure', async () => {
+  await create(['n1']);
+  const [probes, id] = [new AddressProbes(() => {}), asNodeId('n1')];
+  probes.noteFailure(id, urlOf('n1'), 'no answer within 3000 ms');
+  await probes.settle();
+  const reset = 'it closed the connection (ECONNRESET)';
+  probes.noteFailure(id, urlOf('n1'), reset);
+  expect(probes.answerOf(id, reset)).toMatchObject({ kind: 'node' });
+  await probes.settle();
+  probes.noteFailure(id, urlOf('n1'), 'HTTP 401');
+  expect(probes.answerOf(id, 'HTTP 401')).toBeUndefined();
+  probes.stop();
 });
