@@ -412,7 +412,9 @@ function copyAndReload(site: Site, id: string, files: readonly string[]): void {
 
 /** Runs commands as they are printed, and does manual work only on the machines that a step names. */
 export async function followRemedy(site: Site, steps: readonly Step[]): Promise<void> {
-  for (const { command, machine, manual } of steps.filter(({ when }) => when === null)) {
+  // All nodes of a site are from one run of init.
+  const applies = ({ when }: Step): boolean => when === null || when.includes('has the same clusterId');
+  for (const { command, machine, manual } of steps.filter(applies)) {
     if (command !== null) await site.must(command.replace(' --live', ' --live --yes'));
     if (manual === null) continue;
     const work = WORK.find(([pattern]) => pattern.test(manual))?.[1];
