@@ -106,6 +106,7 @@ export class PeerSide {
       replica: () => this.replica,
       growth: this.growth,
       life: () => this.guard.life.savedId,
+      lineage: () => this.guard.lineage,
       onSwitch: hooks.onSwitch,
       onFatal: hooks.onFatal,
     });

@@ -9,6 +9,7 @@ import {
 } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
+import { lineageSchema } from '../net/peers/lineage.ts';
 import { method } from './lazy-method.ts';
 import { haltSchema, lifeSchema } from './status-schema.ts';
 
@@ -50,6 +51,7 @@ const stateSchema = lazyValue(() =>
     lastTime: z.number().nullable().describe('Null if the last entry is compacted.'),
     commitIndex: logIndexSchema,
     terms: z.array(entryIdSchema()).readonly().describe('The first entry of each recent term in the log.'),
+    lineage: lineageSchema().describe('For each recent term with committed entries: the term, two indexes and a checksum.'),
     keys: count,
     revision: count,
     hasUnappliedWrites: z.boolean(),

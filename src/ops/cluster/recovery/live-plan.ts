@@ -5,7 +5,7 @@ import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/
 import { containsVoterMajority, isVoter, listMemberIds, tallyVotes } from '../../../store/raft/quorum.ts';
 import { clusterIdOf, type RecoveryState } from '../../../store/wire/recovery-methods.ts';
 import type { Survey } from './member-calls.ts';
-import { type ComparedLog, hasMore } from './survivors.ts';
+import { type ComparedLog, describeConflict, hasMore } from './survivors.ts';
 
 /** A reason not to continue. Its message can follow "Nothing was changed: ". */
 export class Obstacle extends ClusterError {}
@@ -35,6 +35,11 @@ export function planLive({ failures, states }: Survey): LivePlan {
   const copy = states.find(({ halt }) => halt === 'second-copy');
   if (copy !== undefined) throw new Obstacle(`two processes run as ${copy.id}. Stop one of them.`);
   const history = chooseHistory(states);
+  const conflict = history.some(mayHaveKeys) ? describeConflict(history) : null;
+  if (conflict !== null)
+    throw new Obstacle(
+      `${conflict} Save both with raftkv-tui backup FILE --from NODE. Then restart the wrong one with its own data folder, or an empty one.`,
+    );
   const best = history.reduce<RecoveryState | null>((a, b) => (a === null || hasMore(logOf(b), logOf(a)) ? b : a), null);
   const named = new Set(states.flatMap(({ configuration }) => listMemberIds(configuration)));
   for (const id of best?.configuration.removed ?? []) named.delete(id);

@@ -6,7 +6,8 @@ import type { LogIndex, Term, WallClockTime } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { KvMachine } from '../../../store/kv/machine.ts';
-import { readVerdict } from '../../../store/node/data/disk-files.ts';
+import { areInConflict, cutAfter, type Lineage, merge } from '../../../store/net/peers/lineage.ts';
+import { readLineage, readVerdict } from '../../../store/node/data/disk-files.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
@@ -34,21 +35,28 @@ export interface ClusterRecoveryPlan {
 
 /**
  * Chooses the most complete surviving disk, from which a new cluster starts. `members` are the original members. Throws
- * a ClusterError if a node is running, if no disk survived, or if a majority survived: that cluster needs no recovery.
+ * a ClusterError if a node is running, if no disk survived, if two disks conflict, or if a majority survived.
  */
 export async function planRecovery(dirs: ReadonlyMap<string, string>, members: readonly string[]): Promise<ClusterRecoveryPlan> {
   const nodes: SurvivingNodeData[] = [];
+  const histories: NodeHistory[] = [];
   let best: DataDirectoryInspection | null = null;
   for (const [id, dir] of dirs) {
     // The surviving disks are inspected one after the other, since each inspection may need as much memory as a node.
     const { remains, found } = await inspectNode(id, dir);
     nodes.push(remains);
+    if (found !== null) histories.push({ id, lineage: lineageOf(found) });
     if (found !== null && remains.state !== 'empty' && (best === null || hasMore(logOf(found), logOf(best)))) best = found;
   }
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
     throw new ClusterError(`No disk has any data left. Restore a backup: raftkv-tui restore FILE${problems.join('')}`);
   }
+  const conflict = describeConflict(histories);
+  if (conflict !== null)
+    throw new ClusterError(
+      `Nothing was changed: ${conflict} Compare them with raftkv-tui inspect, and move the wrong data folder aside.`,
+    );
   const voters = best.configuration?.voters ?? members;
   const intact = nodes.filter(({ id, state }) => state === 'whole' && voters.some((voter) => voter === id));
   if (intact.length >= majority(voters.length)) {
@@ -77,6 +85,29 @@ async function inspectNode(
     if (error instanceof NodeStillRunningError) throw error;
     return { remains: { id, state: 'lost', last: null, term: 0, problem: errorMessageOf(error) }, found: null };
   }
+}
+
+interface NodeHistory {
+  readonly id: string;
+  readonly lineage: Lineage;
+}
+
+/** If two logs conflict, each may have acknowledged writes that the other lacks, so only the operator can choose. */
+export function describeConflict(nodes: readonly NodeHistory[]): string | null {
+  for (const { id, lineage } of nodes) {
+    const rival = nodes.find((other) => other.id !== id && areInConflict(lineage, other.lineage));
+    if (rival !== undefined)
+      return `${id} and ${rival.id} have committed different entries. One of them may have a folder from a rehearsal.`;
+  }
+  return null;
+}
+
+/** A node stores its lineage only at the start of a term, so the log tells how far the last term reaches. */
+function lineageOf(found: DataDirectoryInspection): Lineage {
+  const { commitIndex, dir } = found;
+  const stored = cutAfter(readLineage(realFiles, dir), commitIndex);
+  const term = termAt(found, commitIndex);
+  return term === null ? stored : merge(stored, [[term, commitIndex, commitIndex, null]]);
 }
 
 export interface ComparedLog {

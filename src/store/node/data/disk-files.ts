@@ -102,6 +102,15 @@ export function readVerdict(files: FileReader, dataDir: string): Halt | undefine
   }
 }
 
+/** The lineage that a stopped node has stored; empty if there is none. */
+export function readLineage(files: FileReader, dataDir: string): Lineage {
+  try {
+    return peerDisksSchema().parse(decodeChecked(files.read(join(dataDir, PEER_DISKS_FILE)))).lineage ?? [];
+  } catch {
+    return [];
+  }
+}
+
 export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encodeChecked({ clusterId, ...own });
 
 /** What a node compares the disks of its peers with. */

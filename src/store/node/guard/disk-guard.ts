@@ -31,7 +31,7 @@ import {
   encodeDiskHeader,
   storesVerdicts,
 } from '../../net/peers/disk-messages.ts';
-import { areInConflict, cutAfter, lastIndexOf } from '../../net/peers/lineage.ts';
+import { areInConflict, cutAfter, type Lineage, lastIndexOf } from '../../net/peers/lineage.ts';
 import { LineageKeeper } from '../../net/peers/lineage-keeper.ts';
 import { type AdmittedProcess, PeerDisks } from '../../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../../net/peers/peer-transport.ts';
@@ -210,6 +210,10 @@ export class DiskGuard implements DiskGate {
     const isAccepted = mayInstall(this.#lineage.current, lineageOf(sender), message.snapshot.last.index);
     if (isAccepted && message.term >= this.#replica.coreStatus().term) this.#snapshotSender = sender;
     return isAccepted;
+  }
+
+  get lineage(): Lineage {
+    return this.#lineage.current;
   }
 
   report(): DiskReport {

@@ -4,7 +4,7 @@ import { extend } from '../../net/peers/lineage.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { RecoveryState } from '../../wire/recovery-methods.ts';
 
-type Elsewhere = 'clusterName' | 'configuredId' | 'quotaBytes';
+type Elsewhere = 'clusterName' | 'configuredId' | 'lineage' | 'quotaBytes';
 
 export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
   const { commitIndex, compactedIndex, id, lastIndex, lastTerm, leader, term } = replica.coreStatus();

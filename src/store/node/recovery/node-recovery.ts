@@ -13,6 +13,7 @@ import type { KvMachine } from '../../kv/machine.ts';
 import type { RecoveryHandlers } from '../../net/api/recovery-api.ts';
 import { SUCCESSOR_HEADER } from '../../net/handshake-authenticator.ts';
 import { decodeHeader, encodeDiskHeader } from '../../net/peers/disk-messages.ts';
+import { cutAfter, type Lineage } from '../../net/peers/lineage.ts';
 import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import { validateConfiguration } from '../../raft/log/membership-history.ts';
 import type { GrowthGuard } from '../../replica/growth-guard.ts';
@@ -45,6 +46,7 @@ export interface NodeRecoveryOptions {
   readonly replica: () => Replica;
   readonly growth: GrowthGuard;
   readonly life: () => string | undefined;
+  readonly lineage: () => Lineage;
   /** Called when the record names a new cluster, in which the node must start again. */
   readonly onSwitch: () => void;
   readonly onFatal: (error: Error) => void;
@@ -107,13 +109,15 @@ export class NodeRecovery {
   }
 
   #state(): RecoveryState {
-    const { growth, life, loaded, replica } = this.#options;
+    const { growth, life, lineage, loaded, replica } = this.#options;
     this.#assertAvailable();
     const { configuredId, departure, keptIn, successor } = this.#record;
     const log = describeLog(replica());
+    const commitIndex = this.#commitIndex ?? log.commitIndex;
     return {
       ...log,
-      commitIndex: this.#commitIndex ?? log.commitIndex,
+      commitIndex,
+      lineage: cutAfter(lineage(), commitIndex),
       clusterName: loaded.config.clusterName,
       configuredId,
       successor,

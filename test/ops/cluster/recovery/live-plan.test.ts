@@ -13,6 +13,7 @@ const WHOLE = {
   lastTime: null,
   commitIndex: 1,
   terms: [{ index: 1, term: 1 }],
+  lineage: [],
   keys: 0,
   revision: 0,
   hasUnappliedWrites: false,
@@ -57,4 +58,14 @@ it('prefers a life with keys to a longer log without any, and does not choose be
 
 it('does not take a log that waits for a leader for an empty store', () => {
   expect(() => chooseReceiver(planOf('ab', { a: EMPTY, b: { hasUnappliedWrites: true } }))).toThrow('b has writes in its log');
+});
+
+it.each([
+  ['in the same term', { lineage: [[1, 1, 5, 8]] }],
+  ['in a later term', { lineage: [[2, 3, 5, null]] }],
+  ['and has halted', { lineage: [[1, 1, 5, 8]], disk: 'damaged', halt: 'log-conflict' }],
+])('chooses no log if one member has committed other entries %s', (_, a) => {
+  const b = { lineage: [[1, 1, 4, 7]], keys: 3 };
+  expect(() => planOf('abc', { a, b, c: EMPTY })).toThrow('a and b have committed different entries');
+  expect(planOf('abc', { a: EMPTY, b, c: { lineage: [[1, 1, 2, 7]] } }).best?.id).toBe('b');
 });

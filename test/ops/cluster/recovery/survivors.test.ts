@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { planRecovery, replayWholeLog } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
-import { writeNode } from './written-node.ts';
+import { CLUSTER_ID, writeNode } from './written-node.ts';
 
 let home = '';
 beforeEach(() => {
@@ -43,6 +44,20 @@ describe('the plan of a recovery', () => {
     // Entry 2 of term 2 was committed together with one of term 4, which no disk here has (Raft, figure 8).
     const { best } = await plan(5, { n4: [1, 2, 2, 2], n5: [1, 3] });
     expect(best.owner.nodeId).toBe('n4');
+  });
+
+  it('chooses no log if two disks have committed entries of different terms', async () => {
+    await expect(plan(3, { n1: [1, 2, 2, 2], n2: [1, 3, 3, 3] })).rejects.toThrow('n1 and n2 have committed different entries');
+  });
+
+  it('chooses no log if two disks have committed different entries in the same term', async () => {
+    await plan(5, { n1: [1, 1, 1, 1], n2: [1, 1, 1, 1] });
+    for (const [name, id] of ['n1', 'n2'].entries())
+      writeFileSync(
+        join(home, id, PEER_DISKS_FILE),
+        encodeChecked({ clusterId: CLUSTER_ID, peers: {}, lineage: [[1, 1, 2, name]] }),
+      );
+    await expect(plan(5, {})).rejects.toThrow('n1 and n2 have committed different entries');
   });
 
   it('reports that two of four disks have all acknowledged writes', async () => {
