@@ -20,12 +20,16 @@ export function alignStatuses(cluster: ClusterStatus): ClusterStatus {
 }
 
 function alignWith(own: MemberStatus, other: MemberStatus): MemberStatus {
-  if (own.id === other.id) return own;
+  // A node that has halted, or that a refusal separates from the other, may have a log of another history.
+  if (own.id === other.id || own.halted !== undefined || refusesDisk(own, other) || refusesDisk(other, own)) return own;
   if (own.leader === other.id && hasNotWon(other, own.term)) return beforeElection(own, other);
   // Only the leader of a term creates its entries. A member of etcd does not report the term of its last entry.
   const isFed = own.tail.first === 0 ? own.leader === other.id && own.term === other.term : own.lastTerm === other.term;
   return other.role === 'leader' && isFed ? behindLeader(own, other) : own;
 }
+
+const refusesDisk = ({ links }: MemberStatus, { id }: MemberStatus): boolean =>
+  links.some(({ peer, refusedCopy }) => peer === id && refusedCopy?.kind === 'older');
 
 const hasNotWon = ({ role, term }: MemberStatus, wanted: number): boolean =>
   term < wanted || (term === wanted && role === 'candidate');

@@ -166,7 +166,11 @@ function findRefusedDisk(cluster: ClusterStatus, node: ReportingNode): readonly 
   const refuser = findRefuser(cluster, id);
   if (refuser === undefined || status.halted !== undefined) return [];
   const text = `${id} does not serve: ${refuser.id} refuses its disk as out of date.`;
-  const evidence = [`${id} has not halted, as after trust.`, ...[refuser, node].flatMap(describeData)];
+  const isMutual = reportOn(node, refuser.id)?.refusedCopy?.kind === 'older';
+  const cause = isMutual
+    ? `${id} and ${refuser.id} refuse each other. One of them may have a folder from a rehearsal.`
+    : `${id} has not halted, as after trust.`;
+  const evidence = [cause, ...[refuser, node].flatMap(describeData)];
   const remedy = hasWholeMajority(cluster) ? [] : recoverFromLostDisks(cluster);
   return [{ ...HALTED, nodes: [id], text, evidence, remedy }];
 }

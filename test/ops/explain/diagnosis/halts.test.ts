@@ -4,9 +4,10 @@ import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
 import { diagnoseFailure } from '../../../../src/ops/commands/remedy.ts';
+import { alignStatuses } from '../../../../src/ops/explain/one-moment.ts';
 import type { Halt } from '../../../../src/store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
-import { fakeClusterStatus, fakePeer, withNode } from '../../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeLog, fakePeer, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 import { contextOf, fakeCluster } from '../../commands/fake-cluster.ts';
 
@@ -87,6 +88,27 @@ describe('a majority of old disks', () => {
       contextOf(fakeCluster(cluster), { commands: COMMAND_REGISTRY }),
     );
     expect(hint).toMatch(/ n2 and n3 do not serve because of their disks\. Next: doctor$/);
+  });
+});
+
+describe('a log of another history', () => {
+  const member = { url: 'wss://host3:7000/', ip: '10.0.0.3' };
+  const refusedCopy = { kind: 'older', copy: member, member } as const;
+  const longer = withNode({ ...fakeClusterStatus(3, [1, 1, 1], 3), dir: null }, 'n3', {}, fakeLog(Array(27).fill(1), 27));
+  const links = longer.nodes[2]?.status?.links.map((link) => ({ ...link, refusedCopy })) ?? [];
+  const refusing = withNode(longer, 'n3', {}, { links });
+
+  it.each([
+    ['is refused', withLinksToN3(longer, { refusedCopy })],
+    ['refuses the leader', refusing],
+    ['has halted', halt(longer, 'n3', { cause: 'log-conflict' })],
+  ])("is not shown with the leader's numbers if its node %s", (_, cluster) => {
+    expect(alignStatuses(cluster).nodes[2]?.status).toMatchObject({ lastIndex: 27, commitIndex: 27 });
+  });
+
+  it('is suspected if two nodes without a leader refuse each other', () => {
+    const findings = JSON.stringify(examine({ ...withLinksToN3(refusing, { refusedCopy }), leader: null }));
+    expect(findings).toContain('n1 and n3 refuse each other');
   });
 });
 
