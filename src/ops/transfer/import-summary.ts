@@ -49,18 +49,19 @@ function describeError({ message, next, outcome }: CommandErrorJson['error']): s
 
 /** Says where and why an incomplete import stopped, how many records it imported, and how to continue. */
 function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
-  const { failure, failedRecord, imported, position } = importer;
+  const { failure, failedRecord, imported, isCancelled, position } = importer;
   const place =
     failedRecord === null
       ? ''
       : `the write of line ${formatWithCommas(failedRecord.line)} (key ${excerpt(failedRecord.key)}) failed: `;
   const stopped = `stopped after line ${formatWithCommas(position.line)}`;
-  const error = failure === null ? null : failureOf(commandResultFromError(failure, true));
+  const error = failure === null || isCancelled ? null : failureOf(commandResultFromError(failure, true));
   let why = `${stopped}: interrupted`;
   if (error !== null) why = `${stopped}: ${place}${describeError(error)}`;
   else if (stoppedBy !== null) why = describeBad(stoppedBy);
   const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
-  const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written; ${resume}`;
+  const unknown = isCancelled ? ', and perhaps some that were in flight' : '';
+  const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written${unknown}; ${resume}`;
   const result = failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
   const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';
   return `raftkv-tui: ${why}; ${result}${skip}`;

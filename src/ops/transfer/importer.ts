@@ -61,6 +61,7 @@ export class Importer {
   #witness: VerificationKey | null;
   #imported = 0;
   #failure: unknown = null;
+  #isCancelled = false;
   #failedRecord: (ImportRecord & Place) | null = null;
 
   constructor(kv: KvClient, options: KeyValueImportOptions) {
@@ -97,6 +98,11 @@ export class Importer {
 
   get hasWritesInFlight(): boolean {
     return this.#inFlight > 0;
+  }
+
+  /** Whether `failure` only comes from an interruption, which cancels the writes in flight. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
   }
 
   get stopped(): boolean {
@@ -150,6 +156,7 @@ export class Importer {
       this.#imported += records.size;
       this.#advance();
     } catch (error) {
+      if (this.#failure === null) this.#isCancelled = this.#options.signal.aborted;
       this.#failure ??= error;
       this.#failedRecord ??= first;
     } finally {

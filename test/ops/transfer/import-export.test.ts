@@ -168,6 +168,18 @@ describe('import', () => {
     expect(cluster.store.size).toBe(0);
   });
 
+  it('does not report the writes that Ctrl-C cancels as a failure to look into', async () => {
+    const cluster = fakeCluster();
+    vi.spyOn(cluster.kv, 'put').mockImplementation(async () => {
+      process.listeners('SIGINT').at(-1)?.('SIGINT');
+      throw new RpcError('UNKNOWN_OUTCOME');
+    });
+    const run = await cli(['import', file('a.tsv', 'a\t1\n')], { cluster, env: env() });
+    expect(run.err).toContain(
+      'after line 0: interrupted; 0 records were written, and perhaps some that were in flight; the same',
+    );
+  });
+
   it('reads standard input', async () => {
     const cluster = fakeCluster();
     await cli(['import', '-'], { cluster, input: '{"a": "1", "b": "2"}', env: env() });

@@ -52,10 +52,11 @@ const history = defineCommand({
     const { versions, ...last } = await versionsOf(context, args, key, max === 0 ? Number.POSITIVE_INFINITY : max);
     const json = { key, versions: versions.map(keyVersionToJson), ...last };
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatElapsedTime(performance.now() - started)}`;
-    if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer };
+    const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
+    if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer, ...compacted };
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
-    const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : {};
+    const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : compacted;
     return { lines: versions.map(versionLine), raw, json, exit: 0, trailer, table: tableOf(versions), ...notice };
   },
 });

@@ -1,4 +1,4 @@
-import { isClientLimit } from '../../../base/errors.ts';
+import { isClientLimit, isTransient, RpcError } from '../../../base/errors.ts';
 import type { WatchOptions } from '../../../client/kv-types.ts';
 import type { CommandContext } from '../command.ts';
 
@@ -8,8 +8,8 @@ export function reportOutages({ emit }: CommandContext): WatchOptions {
   const report = (notice: string): void => void emit?.({ lines: [`(${notice})`], raw: '', json: null, notice });
   return {
     onTrouble: (error, revision) => {
-      // A new watch does not wait for room: it tries the other nodes, and then fails with this error.
-      if (!hasStarted && isClientLimit(error)) return;
+      // A new watch that is refused, even for lack of room, tries the other nodes, and then fails with this error.
+      if (!hasStarted && (isClientLimit(error) || (error instanceof RpcError && !isTransient(error)))) return;
       if (!isLost) report(`${error.message.replace(/\.$/, '')}; retrying from rev ${revision + 1}`);
       isLost = true;
     },

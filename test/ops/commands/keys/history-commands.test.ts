@@ -78,6 +78,7 @@ describe('history', () => {
     expect(await runShellLine('history k', context)).toMatchObject({
       lines: ['rev 3  v3 "a"'],
       trailer: expect.stringContaining('versions replaced before rev 7 are compacted'),
+      notice: 'versions replaced before rev 7 are compacted',
     });
     expect(await runShellLine('history k --before 3', context)).toMatchObject({ lines: ['(nothing)'], exit: 3 });
   });

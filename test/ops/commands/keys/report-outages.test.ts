@@ -4,7 +4,10 @@ import { reportOutages } from '../../../../src/ops/commands/keys/report-outages.
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
-it('announces a retry at a limit only for a watch that has started, since a new one fails', () => {
+it.each([
+  ['a limit', new RpcError('OVERLOADED', { detail: 'n1 refuses', reason: 'client-limit' })],
+  ['a lasting refusal', new RpcError('FORBIDDEN', { detail: 'n1 refuses' })],
+])('announces a retry after %s only for a watch that has started, since a new one fails', (_, refusal) => {
   const notices: unknown[] = [];
   const { onStart, onTrouble } = reportOutages({
     driver: new FakeDriver(fakeClusterStatus(3)),
@@ -13,10 +16,9 @@ it('announces a retry at a limit only for a watch that has started, since a new 
     signal: new AbortController().signal,
     emit: ({ notice }) => void notices.push(notice),
   });
-  const full = new RpcError('OVERLOADED', { detail: 'n1 is full', reason: 'client-limit' });
-  onTrouble?.(full, 4);
+  onTrouble?.(refusal, 4);
   expect(notices).toEqual([]);
   onStart?.('n2', 4);
-  onTrouble?.(full, 4);
-  expect(notices).toEqual(['n1 is full; retrying from rev 5']);
+  onTrouble?.(refusal, 4);
+  expect(notices).toEqual(['n1 refuses; retrying from rev 5']);
 });
