@@ -9,8 +9,8 @@ import {
 } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
-import { lineageSchema } from '../net/peers/lineage.ts';
 import { method } from './lazy-method.ts';
+import { lineageSchema } from './lineage-schema.ts';
 import { haltSchema, lifeSchema } from './status-schema.ts';
 
 export const clusterIdSchema = lazyValue(() => z.string().regex(/^[0-9a-f]{32}$/));

@@ -8,7 +8,7 @@ import { nodeIdSchema, nonNegativeIntSchema } from '../../../base/field-schemas.
 import { lazyValue } from '../../../base/once.ts';
 import { DISK_ROOMS } from '../../replica/full-disk-handler.ts';
 import { HALT_CAUSES } from '../../replica/halt.ts';
-import { lineageSchema } from './lineage.ts';
+import { lineageSchema } from '../../wire/lineage-schema.ts';
 
 export const DISK_HEADERS = {
   claim: 'x-raftkv-disk',

@@ -6,21 +6,15 @@
  * first entry after the leader's no-op, which includes the time of that entry.
  */
 import { crc32 } from 'node:zlib';
-import { z } from 'zod';
 import { asLogIndex, type LogIndex, type Term } from '../../../base/brand.ts';
-import { nonNegativeIntSchema as count } from '../../../base/field-schemas.ts';
-import { lazyValue } from '../../../base/once.ts';
 import type { LogEntry } from '../../raft/stored-state.ts';
+import type { Span } from '../../wire/lineage-schema.ts';
 
 /** Limits the size of the handshake. Only terms with a committed entry count. */
 export const MAX_SPANS = 32;
 
-/** The entries from `first` to `last` are committed, and have this term. */
-type Span = readonly [term: number, first: number, last: number, name: number | null];
 /** The oldest term comes first. */
 export type Lineage = readonly Span[];
-
-export const lineageSchema = lazyValue((): z.ZodType<Lineage> => z.array(z.tuple([count, count, count, count.nullable()])));
 
 export interface CommittedLog {
   readonly compactedIndex: LogIndex;

@@ -9,12 +9,13 @@ import { errorMessageOf, systemErrorCodeOf, toError } from '../../../base/cluste
 import { lazyValue } from '../../../base/once.ts';
 import { type KnownDisk, knownDiskSchema } from '../../net/peers/disk-judge.ts';
 import { type DiskHistory, diskHistorySchema, MAX_RUNS } from '../../net/peers/disk-messages.ts';
-import { type Lineage, lineageSchema } from '../../net/peers/lineage.ts';
+import type { Lineage } from '../../net/peers/lineage.ts';
 import { type Halt, isVerdict } from '../../replica/halt.ts';
 import type { RecoveredNodeState } from '../../replica/ports.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { toStorageError } from '../../storage/storage-error.ts';
+import { lineageSchema } from '../../wire/lineage-schema.ts';
 import { haltSchema, lifeSchema } from '../../wire/status-schema.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../log/node-log.ts';
