@@ -22,10 +22,12 @@ function simulateOnce(options: SimOptions): Promise<SimResult> {
 describe('a simulated cluster', () => {
   it('keeps every invariant under faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
-    for (let seed = 1; seed <= SEEDS; seed += 1) {
+    for (let seed = 1; results.length < SEEDS; seed += 1) {
+      expect(seed, 'few seeds are excused').toBeLessThanOrEqual(SEEDS + 2);
       const result = await simulateOnce(generateSimOptions(seed));
       expect(result.failure, `seed ${seed}`).toBeNull();
-      results.push(result);
+      // An excused seed ends at a loss that no node could prevent, so another takes its place.
+      if (!result.figures.excuse) results.push(result);
     }
     const sum = (part: (result: SimResult) => number): number => results.reduce((total, result) => total + part(result), 0);
     // Runs in which nothing happens would prove nothing.
