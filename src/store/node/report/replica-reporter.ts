@@ -40,7 +40,8 @@ export class ReplicaReporter {
     this.#options.log('info', 'snapshot', { ...event, type: undefined });
     if (event.state !== 'sending') this.snapshotFailure = undefined;
     if (event.state !== 'installed' || this.#options.opened.snapshots.newest?.historyBytes !== undefined) return;
-    const causes = 'the leader has none, or a member runs an older release or has not started yet';
+    const causes =
+      'the leader has none, which is normal after a restore, or a member runs an older release or has not started yet';
     this.#options.log('warn', `the snapshot came without history, so earlier revisions count as compacted here: ${causes}`);
   }
 
