@@ -48,6 +48,11 @@ export function reachesOtherMember({ failure = '', refusal = '' }: MemberStatus[
 /** Whether a peer has refused the certificate of the node that connected to it. */
 export const isCertificateRefusal = (reason: string): boolean => reason.startsWith('no certificate of that member');
 
+export const isOtherClusterRefusal = (reason: string): boolean => reason === 'a peer of another cluster';
+
+/** Whether two nodes disagree about the voters only because one of them has not received the members from a leader yet. */
+export const isJoiningRefusal = (reason: string): boolean => reason.includes('waits to join');
+
 export interface LoggedCommands {
   /** The number of commands in the entry. `listed` may have only the first of a batch. */
   readonly count: number;

@@ -5,7 +5,7 @@ import { type ConnectFailureCause, classifyConnectFailure } from '../../../store
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { isCertificateRefusal, isRefusedFailure } from '../node-texts.ts';
+import { isCertificateRefusal, isJoiningRefusal, isOtherClusterRefusal, isRefusedFailure } from '../node-texts.ts';
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -13,9 +13,11 @@ import {
   addressOf,
   CERTIFICATE_FILES,
   describeCheck,
+  formatLogCommands,
   isLocal,
   onMachines,
   onPlatform,
+  refillNodes,
   renewCertificates,
   replaceFiles,
 } from './remedies.ts';
@@ -45,6 +47,7 @@ export function findCredentialProblems(
     findUntrustedCertificates,
     findRefusedCertificates,
     (_, left) => [...findWrongTokens(cluster, left, audit), ...findUnknownTokens(cluster, left, audit)],
+    findOtherClusters,
     findRefusals,
   ];
   for (const find of checks) {
@@ -334,9 +337,34 @@ function findUnknownTokens(
   ];
 }
 
+/** This program talks to one cluster only, so it cannot ask such a node why its id differs. The node's own log says that. */
+function findOtherClusters(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const reporting: readonly string[] = cluster.nodes.filter(isReporting).map(({ id }) => id);
+  const found = failed.filter(({ reason, to }) => isOtherClusterRefusal(reason) && !reporting.includes(to));
+  const nodes = [...new Set(found.map(({ to }) => to))];
+  // A node with old data sees the new cluster in the same way, and has a finding of its own.
+  const isReplaced = cluster.nodes.some(({ status }) => status?.halted?.cause === 'replaced-cluster');
+  if (nodes.length === 0 || isReplaced || isLocal(cluster)) return [];
+  const rejoin = cluster.leader === null ? [runCommand('recover', '--live')] : refillNodes(cluster, nodes);
+  const remedy = [
+    onPlatform(cluster, nodes, `read the log of ${list(nodes)}${formatLogCommands(cluster, nodes)}`),
+    ...rejoin.map((step) => ({ ...step, when: 'if it says that the data are from before a restore or a recovery' })),
+    { ...onMachines(cluster, nodes, describeComparison(nodes)), when: 'if it does not' },
+  ];
+  const text = `A node of another cluster answers at the address of ${list(nodes)}.`;
+  return [{ kind: 'refused', severity: 'error', nodes, text, evidence: describeAll(found), remedy }];
+}
+
+const describeComparison = (nodes: readonly string[]): string =>
+  `check that ${list(nodes)} should still be in this cluster, and compare the address and the node.json of ${list(nodes)} with those that the others expect`;
+
 function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
+  const hasLeader = (id: string): boolean =>
+    cluster.nodes.some((node) => node.id === id && isReporting(node) && node.status.leader !== null);
+  const endsByItself = ({ from, reason, to }: FailedConnection): boolean =>
+    isJoiningRefusal(reason) && hasLeader(from) && hasLeader(to);
   const byReason = Map.groupBy(
-    failed.filter(({ cause }) => cause === 'refusal'),
+    failed.filter((each) => each.cause === 'refusal' && !endsByItself(each)),
     ({ reason }) => reason,
   );
   return [...byReason].flatMap(([reason, found]) =>
@@ -344,14 +372,14 @@ function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[
       const text = `${list(nodes)} ${peers.length === 0 ? 'refuse each other' : `cannot connect with ${list(peers)}`}: ${reason}.`;
       const fix = `correct the node.json of ${list(nodes, 'or')} so that it agrees with the others, then restart that node`;
       // Only this refusal proves a wrong setting. The others also meet a removed member, or a stranger at a member's address.
-      const inspect = `check that ${list(nodes)} should still be in this cluster, and compare the address and the node.json of ${list(nodes)} with those that the others expect`;
+      const step = reason.includes('leaseReads') ? fix : describeComparison(nodes);
       return {
         kind: 'refused',
         severity: 'error',
         nodes,
         text,
         evidence,
-        remedy: [onMachines(cluster, nodes, reason.includes('leaseReads') ? fix : inspect)],
+        remedy: [onMachines(cluster, nodes, step)],
       };
     }),
   );

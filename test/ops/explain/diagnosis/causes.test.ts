@@ -1,6 +1,6 @@
 /** Different causes give the same error. Each test checks that the rest of the evidence decides which one is named. */
 import { expect, it } from 'vitest';
-import { asNodeId } from '../../../../src/base/brand.ts';
+import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeSilentNode } from '../../../../src/ops/cluster/watch/silent-nodes.ts';
 import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
@@ -181,4 +181,28 @@ it('does not offer new certificates to a node that another init has set up', () 
   const cluster = withLinks(/>n3/, { connected: false, failure: 'SELF_SIGNED_CERT_IN_CHAIN', answer: answering(['n3']) });
   const { fix } = examine(withNode(cluster, 'n3', { state: 'down' }, null))[0] ?? {};
   expect(fix).toMatch(/^if .*same clusterId.*replace ca.crt.*another run of init/);
+});
+
+const refusedWith = (refusal: string) => ({ connected: false, failure: 'HTTP 403', refusal });
+const listRefused = (cluster: ClusterStatus) => examine(cluster).filter(({ kind }) => kind === 'refused');
+
+it('expects new members to refuse each other only while a leader fills both', () => {
+  const refusing = withLinks(/n2>n3|n3>n2/, refusedWith('at least one of them waits to join'));
+  const joining = ['n2', 'n3'].reduce((sofar, id) => withNode(sofar, id, {}, { lastIndex: asLogIndex(0) }), refusing);
+  expect(listRefused(joining)).toEqual([]);
+  expect(listRefused(withNode(joining, 'n3', {}, { leader: null }))).toHaveLength(1);
+});
+
+it.each([
+  [['n3'], three.leader, 'move its data folder aside'],
+  [['n2', 'n3'], null, 'recover --live'],
+])('blames %s for answering from another cluster', (ids, leader, advice) => {
+  const refused = withLinks(new RegExp(`>(${ids.join('|')})`), refusedWith('a peer of another cluster'), { ...three, leader });
+  const cluster = { ...refused, nodes: refused.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: null } : node)) };
+  expect(listRefused(cluster).map(({ nodes }) => nodes)).toEqual([ids]);
+  expect(
+    examine(cluster)
+      .map(({ fix }) => fix)
+      .join(),
+  ).toMatch(new RegExp(`from before a restore.*${advice}`));
 });
