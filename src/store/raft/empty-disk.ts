@@ -149,7 +149,7 @@ export class EmptyDisk {
     }
     return (
       `${empty.length} of ${members.length} disks are empty (${empty.join(', ')}): they may have held the only copies of ` +
-      'acknowledged writes. Stop all nodes, then continue from the remaining data with raftkv-tui recover, or restore a backup'
+      'acknowledged writes. Continue from the remaining data with raftkv-tui recover, or restore a backup; doctor shows the steps'
     );
   }
 

@@ -84,7 +84,9 @@ describe('a node with an empty disk', () => {
     cluster.start(N3);
     run(cluster, 5_000);
     for (const id of [N2, N3])
-      expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n2, n3\).*raftkv-tui recover/);
+      expect(cluster.status(id).waitsFor).toMatch(
+        /^2 of 3 disks are empty \(n2, n3\).*raftkv-tui recover.*doctor shows the steps/,
+      );
     expect(cluster.leader()).toBeNull();
   });
 

@@ -65,7 +65,7 @@ export class MembersFileWriter {
     configured: Members,
     log: NodeLogger,
   ) {
-    const warning = `${MEMBERS_FILE_NAME} cannot be written: keep \`members\` in node.json up to date by hand`;
+    const warning = `${MEMBERS_FILE_NAME} cannot be written: after a member change, run raftkv-tui sync and give this node its updated folder`;
     this.#file = new LatestFile(host.configDisk, folder, MEMBERS_FILE_NAME, ({ message }) =>
       log('warn', warning, { error: message, folder }),
     );

@@ -66,7 +66,7 @@ describe('members.json', () => {
   it('logs a failure to write it', async () => {
     const log = vi.fn();
     new MembersFileWriter(createRealHost(), join(folder, 'missing'), at('n1'), log).update(new Map());
-    await expect.poll(() => log).toHaveBeenCalledWith('warn', expect.stringContaining('node.json'), expect.anything());
+    await expect.poll(() => log).toHaveBeenCalledWith('warn', expect.stringContaining('raftkv-tui sync'), expect.anything());
     expect(readMembersFile(join(folder, 'missing'))).toBeNull();
   });
 });
