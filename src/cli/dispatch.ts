@@ -130,7 +130,11 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
   const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
   const remote = urls.length > 0 ? '--url' : folderFlag;
-  if (remote !== null && spec.cluster !== 'any' && !(spec.cluster === 'folder' && urls.length === 0)) {
+  if (
+    remote !== null &&
+    spec.cluster !== 'any' &&
+    !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
+  ) {
     const withFlag = spec.remoteFlag === undefined ? '' : `add --${spec.remoteFlag} to work on running nodes, or `;
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {

@@ -192,3 +192,14 @@ it('reaches the only node again when its move is cancelled', async () => {
   for (const line of [`sync n1=${first}`, 'sync', 'put a 1']) expect(await prod(line)).toMatchObject(OK);
   expect(json('prod/n1/node.json').listen).toEqual(json('n1/node.json').listen);
 });
+
+it('syncs through a forwarded port, and keeps that address out of the folder', async () => {
+  const tunnel = `wss://${first}`;
+  expect(await prod(`member update n1=${second}`)).toMatchObject(OK);
+  expect(await prod('sync')).toMatchObject(refusal('add --url'));
+  expect(await prod(`sync --url ${tunnel} --ca ${at('prod/ca.crt')} --token-file ${at('prod/admin.token')}`)).toMatchObject(OK);
+  expect(await prod(`sync --url ${tunnel}`)).toMatchObject(OK);
+  expect(json('prod/access.json').members).toEqual([{ id: 'n1', url: `wss://${second}/` }]);
+  expect((await prod(`sync --url ws://${first}`)).err).toContain('only over TLS');
+  expect((await prod(`sync --offline --url ${tunnel}`)).err).toContain('asks no node');
+});

@@ -193,6 +193,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
   /** The switch with which a `local` command works on any cluster. */
   readonly remoteFlag?: string;
+  /** Whether a `folder` command can reach the folder's nodes through `--url`. */
+  readonly acceptsUrl?: boolean;
   /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
   readonly needs: DriverCapability | null;

@@ -15,9 +15,13 @@ import { printLinesOrJson } from '../terminal/print.ts';
 export async function runSync({ io, globals, args, flags }: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
   if (flags.offline && args.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out the node' });
+  const { urls } = globals;
+  if (flags.offline && urls.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out --url' });
+  if (urls.some((url) => !url.startsWith('wss://')))
+    throw new UsageError("sync sends the folder's tokens only over TLS", { next: 'write --url wss://HOST:PORT' });
   const live = flags.offline
     ? { access: await readConnectionConfig(dir), statuses: [] }
-    : await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]));
+    : await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]), urls);
   const learners = live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
   const { access, notes, write } = await planFolderUpdate(dir, live.access, {
     copiesTokens: true,

@@ -42,16 +42,20 @@ interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
 
 /**
  * Returns `access.json` with the leader's cluster id and members, and the statuses of the nodes that answer.
- * `from` selects the cluster of one node.
+ * `from` selects the cluster of one node. `tunnels` are further URLs to ask, which never become a member's address.
  * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
  */
-export async function readLiveAccess(dir: string, from: Contact | null = null): Promise<LiveAccess> {
+export async function readLiveAccess(
+  dir: string,
+  from: Contact | null = null,
+  tunnels: readonly string[] = [],
+): Promise<LiveAccess> {
   const access = await readConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
   const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
   let responses: readonly NodeResponse[] = [];
   const findLeader = async (): Promise<NodeResponse | null> => {
-    responses = selectCluster(dir, await survey(dir, urls, access), from);
+    responses = selectCluster(dir, await survey(dir, [...tunnels, ...urls], access), from);
     const [leader] = responses.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
     return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, from?.isOwnUrl ? urls : listed) };
   };
@@ -105,6 +109,7 @@ async function survey(dir: string, urls: readonly string[], access: ConnectionCo
   if (entry === undefined)
     throw new ClusterError(
       `No node of ${dir} answers, so nothing was changed: ${problems.join('; ')}\n` +
+        'To reach them through a forwarded port, add --url wss://localhost:PORT.\n' +
         "To write only the tokens and settings into the nodes' folders, as before the first start, use sync --offline.",
     );
   // Behind a forwarded port, only one node can be reached directly.

@@ -67,11 +67,17 @@ export const CLUSTER_PROGRAMS = [
   }),
   program('sync', {
     cluster: 'folder',
+    acceptsUrl: true,
     params: [param('[node]', 'the node to trust if two clusters answer: n2, or n2=host2:7000')],
     group: 'clusters',
     summary: "Update a folder created by init from the running cluster, and copy its token files to each node's folder.",
     flags: { offline: flag.switch('ask no node, and write only the tokens and settings, as before the first start') },
-    examples: ['sync --cluster ./prod', 'sync --offline --cluster ./prod', 'sync n2 --cluster ./prod'],
+    examples: [
+      'sync --cluster ./prod',
+      'sync --offline --cluster ./prod',
+      'sync n2 --cluster ./prod',
+      'sync --cluster ./kv --url wss://localhost:7000',
+    ],
     effect: 'changes',
   }),
   program('renew', {
