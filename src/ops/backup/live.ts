@@ -5,6 +5,7 @@ import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BackupDescription, BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
@@ -26,7 +27,15 @@ import { StatusLine } from '../terminal/status-line.ts';
 import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 import { staleNotes } from './backup.ts';
 import { verifyBackupFile } from './backup-file.ts';
-import { describeBestLog, describeDisk, describeLoss, describeRecovered, describeRestored, restoredJson } from './wording.ts';
+import {
+  describeBestLog,
+  describeDisk,
+  describeLoss,
+  describeRecovered,
+  describeRestored,
+  quotaNotes,
+  restoredJson,
+} from './wording.ts';
 
 type Invocation = CliCommandInvocation<'recover'> | CliCommandInvocation<'restore'>;
 
@@ -54,7 +63,7 @@ export async function recoverOverNetwork(invocation: CliCommandInvocation<'recov
   const { plan, successor } = result;
   const recovered = { from: successor.founder.id, keys: successor.keys, revision: successor.origin };
   const json = { ...recovered, ...(plan !== null && { losesNothing: losesNothing(plan) }), ...toJson(result) };
-  await printLinesOrJson(io, globals, [describeRecovered(recovered), ...describeResult(result)], json);
+  await printLinesOrJson(io, globals, [describeRecovered(recovered), ...describeResult(result, globals)], json);
   return 0;
 }
 
@@ -70,7 +79,7 @@ async function beginEmpty(invocation: Invocation): Promise<number> {
   const result = await run(invocation, () => [warning], { readBackup, needsEveryMember: true });
   if (result === null) return 1;
   const { keys, origin: revision } = result.successor;
-  const lines = [`began an empty cluster; the revision is ${revision}`, ...describeResult(result)];
+  const lines = [`began an empty cluster; the revision is ${revision}`, ...describeResult(result, invocation.globals)];
   await printLinesOrJson(invocation.io, invocation.globals, lines, { keys, revision, ...toJson(result) });
   return 0;
 }
@@ -94,7 +103,11 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
   const result = await run(invocation, (plan) => (backup === undefined ? [] : describeBackup(backup, plan)), { readBackup });
   if (result === null || backup === undefined) return 1;
   const { members, successor } = result;
-  const lines = [...describeRestored(backup, successor.origin, members[0]?.clusterName ?? ''), ...describeResult(result)];
+  const lines = [
+    ...describeRestored(backup, successor.origin, members[0]?.clusterName ?? ''),
+    ...describeResult(result, globals),
+    ...quotaNotes(backup, quotaOf(members)),
+  ];
   await printLinesOrJson(io, globals, lines, { ...restoredJson(backup, successor.origin), ...toJson(result) });
   return 0;
 }
@@ -158,19 +171,30 @@ function describeChoice(plan: LivePlan): readonly string[] {
   return [describeBestLog(best.id, best.last, best.lastTime), loss];
 }
 
+const quotaOf = (members: readonly RecoveryState[]): number =>
+  Math.min(...members.map((member) => member.quotaBytes ?? Number.POSITIVE_INFINITY));
+
 function describeBackup(backup: BackupDescription, { members }: LivePlan): readonly string[] {
   const { keys, quotaBytes, revision, time } = backup;
-  const quota = Math.min(...members.map((member) => member.quotaBytes ?? Number.POSITIVE_INFINITY));
+  const quota = quotaOf(members);
   return [
     `The backup has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and was taken at ${new Date(time).toISOString()}.`,
     ...staleNotes(backup),
     ...(quotaBytes !== null && quotaBytes > quota
       ? [`Its quota was ${formatByteSize(quotaBytes)}, but this deployment refuses writes beyond ${formatByteSize(quota)}.`]
       : []),
+    ...quotaNotes(backup, quota),
   ];
 }
 
-function describeResult({ members, plan }: LiveResult): readonly string[] {
+function describeResult({ members, plan }: LiveResult, { cluster, urls }: Invocation['globals']): readonly string[] {
+  const sync = [
+    'raftkv-tui',
+    'sync',
+    '--cluster',
+    isPath(cluster) ? cluster : './FOLDER',
+    ...urls.flatMap((url) => ['--url', url]),
+  ];
   const removed = [...(plan?.silent.keys() ?? [])];
   const from = plan?.best ?? null;
   const kept = members.find(({ id }) => id === from?.id);
@@ -178,7 +202,12 @@ function describeResult({ members, plan }: LiveResult): readonly string[] {
     `  members:   ${idsOf(members).join(', ')}`,
     ...(kept?.keptIn === undefined ? [] : [`  old data:  ${kept.keptIn} on ${kept.id}`]),
     ...(plan === null ? ['  an earlier run had already begun this cluster'] : []),
-    ...(removed.length === 0 ? [] : [`  removed:   ${removed.join(', ')}; run raftkv-tui sync, and add nodes with member add`]),
+    ...(removed.length === 0
+      ? []
+      : [
+          `  removed:   ${removed.join(', ')}; update the operator's folder, then add nodes with member add`,
+          `             ${sync.map(quoteForPosixShell).join(' ')}`,
+        ]),
     '  running programs must open a new client',
   ];
 }

@@ -20,7 +20,7 @@ import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { staleNotes } from './backup.ts';
 import { loadBackupFile } from './backup-file.ts';
 import { isLive, restoreOverNetwork } from './live.ts';
-import { describeRestored, restoredJson } from './wording.ts';
+import { describeRestored, quotaNotes, restoredJson } from './wording.ts';
 
 const DEFAULT_NODES = 5;
 
@@ -109,6 +109,7 @@ function describe({ description, seed, settings }: LoadedBackup, cluster: string
     ...describeRestored(description, seed.machine.revision, cluster),
     ...(settings.quotaBytes === undefined ? [] : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
     ...staleNotes(description).map((note) => `  backup:    ${note}`),
+    ...quotaNotes(description, settings.quotaBytes),
   ];
 }
 

@@ -1,4 +1,5 @@
 /** The lines that `recover` and `restore` print both with and without --live. */
+import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { LogEntryId } from '../../store/raft/stored-state.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
@@ -32,6 +33,12 @@ export function describeRestored(backup: BackupDescription, revision: number, cl
     `restored ${what} to ${cluster}, hash ${backup.keysHash}`,
     `  revision:  ${revision} (was ${backup.revision}), so that watches do not mix the two clusters`,
   ];
+}
+
+export function quotaNotes({ dataBytes }: BackupDescription, quotaBytes: number | undefined): readonly string[] {
+  if (quotaBytes === undefined || dataBytes < quotaBytes) return [];
+  const sizes = `The keys need ${formatByteSize(dataBytes)}, but the quota is ${formatByteSize(quotaBytes)}`;
+  return [`${sizes}, so the cluster will refuse writes until you raise it or delete keys.`];
 }
 
 export const restoredJson = (backup: BackupDescription, revision: number): object => ({

@@ -13,10 +13,13 @@ import {
   hashTransactionMarker,
   hashWithRevision,
 } from './state-parts.ts';
+import { KEY_OVERHEAD_BYTES } from './versions.ts';
 
 export interface SnapshotContentSummary {
   readonly revision: number;
   readonly keys: number;
+  /** The size of the keys, as the quota counts it. */
+  readonly dataBytes: number;
   readonly sessions: number;
   readonly leases: number;
   /** Hash of the store's whole state in the snapshot, as replicas compare it. */
@@ -32,6 +35,7 @@ export class SnapshotSummarizer {
   readonly #sum = new StateHashSum();
   #revision: number | null = null;
   #keys = 0;
+  #dataBytes = 0;
   #sessions = 0;
   #leases = 0;
   #session = 0;
@@ -56,6 +60,7 @@ export class SnapshotSummarizer {
         this.#lastKey = key;
         if (this.#hasBinaryKeysRecord && !key.isWellFormed()) this.#sum.add(hashKeyBytes(key));
         this.#keys += 1;
+        this.#dataBytes += key.length + record.valueBytes + KEY_OVERHEAD_BYTES;
         const part = hashKeyWithPackedValue(key, view, record.valueAt, record);
         this.#sum.add(part);
         this.#keySum.add(part);
@@ -80,6 +85,7 @@ export class SnapshotSummarizer {
     return {
       revision: this.#revision,
       keys: this.#keys,
+      dataBytes: this.#dataBytes,
       sessions: this.#sessions,
       leases: this.#leases,
       stateHash: hashWithRevision(this.#sum, this.#revision),

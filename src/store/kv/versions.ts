@@ -59,7 +59,7 @@ export class PausedKeyScan {
 }
 
 /** Estimated memory that the store needs for each key, besides the key's text and value. */
-const KEY_OVERHEAD_BYTES = 128;
+export const KEY_OVERHEAD_BYTES = 128;
 /** During a sweep, each write checks this many keys for old versions that no reader needs. */
 const SWEEP_STEP = 8;
 /** Other keys that `inOrder` may pass before it has found any. */

@@ -15,6 +15,7 @@ import { cli } from '../../cli/fake-io.ts';
 import {
   CLUSTER,
   call,
+  configure,
   create,
   has,
   put,
@@ -38,12 +39,13 @@ const live = (...words: readonly string[]) =>
 const callsOver = (dial: NodeDialer) =>
   new MemberCalls({ urls: [urlOf('n1')], adminToken: tokenOf('admin'), ca: null, dial }, realClock);
 
-function writeBackup(key: string): string {
+function writeBackup(...keys: readonly [string, ...string[]]): string {
   const revision = asRevision(7);
   const encoder = new BackupEncoder(revision, asWallClockTime(Date.now()));
-  const kv = { key, value: 'v'.repeat(600_000), createRevision: revision, modRevision: revision, version: 1 };
-  writeFileSync(join(root, key), Buffer.concat([encoder.begin(), encoder.add([kv]), encoder.end().bytes]));
-  return join(root, key);
+  const kv = { value: 'v'.repeat(600_000), createRevision: revision, modRevision: revision, version: 1 };
+  const file = join(root, keys[0]);
+  writeFileSync(file, Buffer.concat([encoder.begin(), encoder.add(keys.map((key) => ({ ...kv, key }))), encoder.end().bytes]));
+  return file;
 }
 
 it('recovers only once each silent member is named, and keeps the old data', async () => {
@@ -89,6 +91,26 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
   await put('n1', 'later');
   expect((await live('restore', file, '--yes')).err).toContain('n1 has 2 keys');
+});
+
+it('warns of a backup that fills the quota', async () => {
+  configure('n1', ['n1'], { quotaBytes: 2 ** 20 });
+  await start('n1');
+  await reaches('n1', { role: 'leader' });
+  const [small, large] = [writeBackup('small'), writeBackup('large', 'larger')];
+  const warning = 'The keys need 1.1 MiB, but the quota is 1.0 MiB';
+  expect((await live('restore', small)).err).not.toContain('quota');
+  expect((await live('restore', large)).err).toContain(warning);
+  expect((await live('restore', large, '--yes')).out).toContain(warning);
+  const intoFolder = ['--node', 'n1=127.0.0.1:7000', '--out', join(root, 'new'), '--quota', '1MiB'];
+  expect((await cli(['restore', large, ...intoFolder])).out).toContain(warning);
+});
+
+it('advises a sync through the same address after it has removed a member', async () => {
+  await create(['n1', 'n2']);
+  await stop('n2');
+  const { out } = await live('recover', '--destroyed', 'n2', '--yes');
+  expect(out).toContain(`raftkv-tui sync --cluster ./FOLDER --url ${urlOf('n1')}`);
 });
 
 it('keeps a node that has left bound to its attempt, also after a restart', async () => {
