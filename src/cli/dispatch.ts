@@ -136,7 +136,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
     const withFlag = spec.remoteFlag === undefined ? '' : `add --${spec.remoteFlag} to work on running nodes, or `;
-    const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any');
+    const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any' || other.acceptsUrl === true);
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
       next: `${withFlag}use a command that accepts it: ${others.map(argvName).join(', ')}`,
     });
