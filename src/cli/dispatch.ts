@@ -135,10 +135,12 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     spec.cluster !== 'any' &&
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
-    const withFlag = spec.remoteFlag === undefined ? '' : `add --${spec.remoteFlag} to work on running nodes, or `;
     const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any' || other.acceptsUrl === true);
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next: `${withFlag}use a command that accepts it: ${others.map(argvName).join(', ')}`,
+      next:
+        spec.remoteFlag === undefined
+          ? `use a command that accepts it: ${others.map(argvName).join(', ')}`
+          : `add --${spec.remoteFlag} to work on running nodes`,
     });
   }
   if (urls.length > 0) return;
