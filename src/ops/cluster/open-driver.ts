@@ -215,9 +215,7 @@ function describeFailures(failures: readonly { readonly url: string; readonly re
 function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | undefined): string | undefined {
   const mix = describeClusterMix(found.map(({ clusterId, id, url }) => ({ clusterId, url: `${id} (${url})` })));
   if (mix === null) return found.find(({ clusterId }) => clusterId !== undefined)?.clusterId;
-  const waiting = found.flatMap(({ halted }) =>
-    halted?.cause === 'left-cluster' || halted?.cause === 'replaced-cluster' ? halted.detail : [],
-  );
+  const waiting = found.flatMap(({ halted }) => (halted?.recovery === undefined ? [] : halted.detail));
   if (waiting.length > 0) throw new ClusterError([`Nothing was done. ${mix}`, ...waiting].join('\n'));
   const next =
     operatorDir === undefined

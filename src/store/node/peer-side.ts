@@ -303,7 +303,8 @@ export class PeerSide {
       },
       onSnapshotError: (error) => this.reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.reporter.onHistoryLost(error),
-      halted: opened.ownDisk.halt ?? (this.#context.hooks.record.departure && { cause: 'left-cluster' }),
+      halted:
+        opened.ownDisk.halt ?? (this.#context.hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
       onCommit: () => this.guard.committed(),
       onHalt: (halt) => this.guard.halted(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),

@@ -461,7 +461,8 @@ export class Replica {
     this.#halted = halt;
     // After a log conflict, the entire log is applied for the backup. The stored commit index lags, so the last acknowledged
     // writes may be beyond it, and no other node has them.
-    this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll: halt.cause === 'log-conflict' });
+    const appliesAll = halt.cause === 'log-conflict' && halt.recovery === undefined;
+    this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll });
     this.leases.setLeadership(null);
     this.#endWork('NOT_LEADER');
   }

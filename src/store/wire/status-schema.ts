@@ -16,7 +16,7 @@ import {
 } from '../../base/field-schemas.ts';
 import { lazyValue } from '../../base/once.ts';
 import { VOTE_REFUSAL_REASONS } from '../raft/messages.ts';
-import { HALT_CAUSES } from '../replica/halt.ts';
+import { HALT_CAUSES, RECOVERY_HALTS } from '../replica/halt.ts';
 
 const roleField = z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'learner']);
 const refusalField = z.enum(VOTE_REFUSAL_REASONS);
@@ -49,6 +49,7 @@ export const lifeSchema = z.string().regex(/^[0-9a-f]{16}$/);
 export const haltSchema = lazyValue(() =>
   z.object({
     cause: z.enum(HALT_CAUSES),
+    recovery: z.enum(RECOVERY_HALTS).optional().describe('Set if a restore or a recovery has caused the `log-conflict`.'),
     file: shortTextSchema.optional(),
     peer: nodeIdSchema.optional(),
     address: shortTextSchema.optional(),

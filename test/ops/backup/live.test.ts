@@ -119,7 +119,7 @@ it('keeps a node that has left bound to its attempt, also after a restart', asyn
   await stop('n1');
   rmSync(join(data('n1'), 'disk.json'));
   await start('n1');
-  expect((await status('n1')).halted?.cause).toBe('left-cluster');
+  expect((await status('n1')).halted).toMatchObject({ cause: 'log-conflict', recovery: 'left-cluster' });
   const attempt = 'c'.repeat(32);
   await expect(call('n1', 'recovery.leave', { attempt, after: 0, replaces: CLUSTER })).rejects.toThrow('Another restore');
   const members = { members: [{ id: 'n1', url: urlOf('n1') }], learners: [], removed: [] };

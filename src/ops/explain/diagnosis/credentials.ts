@@ -343,7 +343,7 @@ function findOtherClusters(cluster: ClusterStatus, failed: readonly FailedConnec
   const found = failed.filter(({ reason, to }) => isOtherClusterRefusal(reason) && !reporting.includes(to));
   const nodes = [...new Set(found.map(({ to }) => to))];
   // A node with old data sees the new cluster in the same way, and has a finding of its own.
-  const isReplaced = cluster.nodes.some(({ status }) => status?.halted?.cause === 'replaced-cluster');
+  const isReplaced = cluster.nodes.some(({ status }) => status?.halted?.recovery === 'replaced-cluster');
   if (nodes.length === 0 || isReplaced || isLocal(cluster)) return [];
   const rejoin = cluster.leader === null ? [runCommand('recover', '--live')] : refillNodes(cluster, nodes);
   const remedy = [

@@ -27,8 +27,8 @@ const HALTED = { kind: 'halted', severity: 'error' } as const;
 
 export function findHalts(cluster: ClusterStatus): readonly Finding[] {
   const nodes = cluster.nodes.filter(isReporting);
-  const haltedBy = (...causes: readonly Halt['cause'][]): readonly ReportingNode[] =>
-    nodes.filter(({ status: { halted } }) => halted !== undefined && causes.includes(halted.cause));
+  const haltedBy = (...causes: readonly Halt['cause' | 'recovery'][]): readonly ReportingNode[] =>
+    nodes.filter(({ status: { halted } }) => halted !== undefined && causes.includes(halted.recovery ?? halted.cause));
   const copies = cluster.nodes.flatMap((node) => findCopy(cluster, node));
   const outdated = haltedBy('older-disk', 'second-copy').filter(({ id }) => !copies.some((copy) => copy.nodes.includes(id)));
   return [

@@ -255,7 +255,8 @@ export class DiskGuard implements DiskGate {
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving' {
     const isReplaced = this.#options.recovery().onSuccessor(headers[SUCCESSOR_HEADER]);
     // Only an answer from a member's own address counts. A rehearsal on other machines can dial this node, but is never dialled.
-    if (isReplaced && this.#servingStatus() === null) this.#replica.halt({ cause: 'replaced-cluster', peer });
+    if (isReplaced && this.#servingStatus() === null)
+      this.#replica.halt({ cause: 'log-conflict', recovery: 'replaced-cluster', peer });
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
     if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
     const { by, url = this.#url } = refusal;

@@ -157,7 +157,7 @@ export class NodeRecovery {
   async #leave({ replaces, ...departure }: RpcMethodParams<'recovery.leave'>): Promise<RecoveryState> {
     if (replaces !== (this.#record.departure?.attempt ?? clusterIdOf(this.#record))) throw this.#overtaken();
     await this.#store({ ...this.#record, departure });
-    this.#options.replica().halt({ cause: 'left-cluster' });
+    this.#options.replica().halt({ cause: 'log-conflict', recovery: 'left-cluster' });
     await this.#applyWholeLog();
     return this.#state();
   }

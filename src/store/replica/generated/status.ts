@@ -118,7 +118,9 @@ export interface MemberStatus {
   readonly life?: string | undefined;
   /** Only while the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy. */
   readonly halted?: {
-    readonly cause: "files-removed" | "files-replaced" | "older-disk" | "second-copy" | "log-conflict" | "left-cluster" | "replaced-cluster";
+    readonly cause: "files-removed" | "files-replaced" | "older-disk" | "second-copy" | "log-conflict";
+    /** Set if a restore or a recovery has caused the `log-conflict`. */
+    readonly recovery?: "left-cluster" | "replaced-cluster" | undefined;
     readonly file?: string | undefined;
     readonly peer?: NodeId | undefined;
     readonly address?: string | undefined;

@@ -91,12 +91,12 @@ it.each<readonly [string, ClusterStatus, RegExp]>([
   ['a distant node', withLinks(/n3/, { rttMs: 900 }), /of n3 .* are slow/],
   [
     'a volume from before a recovery',
-    withNode(three, 'n3', {}, { halted: { cause: 'replaced-cluster', detail: '' } }),
+    withNode(three, 'n3', {}, { halted: { cause: 'log-conflict', recovery: 'replaced-cluster', detail: '' } }),
     /from before a restore/,
   ],
   [
     'an interrupted recovery',
-    withNode(three, 'n3', {}, { halted: { cause: 'left-cluster', detail: '' } }),
+    withNode(three, 'n3', {}, { halted: { cause: 'log-conflict', recovery: 'left-cluster', detail: '' } }),
     /n3 has left the cluster/,
   ],
 ])('describes %s', (_, cluster, text) => {
