@@ -129,7 +129,11 @@ export const STORE_BUGS: readonly Bug[] = [
     name: 'retry-applied-twice',
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
-    edits: [{ file: 'store/kv/session-table.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' }],
+    edits: [
+      { file: 'store/kv/session-table.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' },
+      // Like a leader of release 0.5.0, this one appends the retries of inherited writes.
+      { file: 'store/replica/call-queue.ts', find: 'this.#inheritWrites();', replace: 'void 0;' },
+    ],
     caught: { by: 'simulation', breaks: /^the answer is what the log says/ },
   },
   {
