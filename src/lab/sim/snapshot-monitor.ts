@@ -1,6 +1,8 @@
 import { assert } from '../../base/assert.ts';
+import { PEER_DISKS_FILE } from '../../store/node/data/disk-files.ts';
 import type { RaftStatus } from '../../store/raft/messages.ts';
 import type { Replica } from '../../store/replica/replica.ts';
+import { DATA_DIR } from './machine/disk.ts';
 import type { SimNode } from './machine/node.ts';
 
 export const DUE_SNAPSHOT = 'a snapshot that is due is taken';
@@ -23,6 +25,13 @@ export function isWorkingOnSnapshot({ disk }: SimNode): boolean {
   return false;
 }
 
+/** A snapshot that is written gets its name only once the lineage is stored. */
+function isWaitingForLineage({ disk }: SimNode): boolean {
+  for (const { path } of disk.unfinished)
+    if (path === DATA_DIR || path.includes(PEER_DISKS_FILE)) return disk.files.exists(`${DATA_DIR}/snap/taking.tmp`);
+  return false;
+}
+
 /**
  * Checks that no node keeps applying entries without beginning a snapshot that is due. It judges by the operations on the disk,
  * so an attempt that a fault has spoiled counts too.
@@ -40,8 +49,9 @@ export class SnapshotMonitor {
     if (replica === null) return;
     const { appliedIndex } = replica;
     const growth = this.#growths.get(replica);
+    const isWorking = isWorkingOnSnapshot(node) || isWaitingForLineage(node);
     // Without a leader or during a repair, the node may not be sure of the members that the snapshot would record.
-    if (growth === undefined || leader === null || repairing || replica.halted !== null || isWorkingOnSnapshot(node)) {
+    if (growth === undefined || leader === null || repairing || replica.halted !== null || isWorking) {
       this.#growths.set(replica, { from: appliedIndex, appliedIndex, lateTurns: 0 });
       return;
     }
