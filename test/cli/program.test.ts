@@ -123,7 +123,8 @@ describe('a remote cluster', () => {
     const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
     expect([run.exit, opened]).toEqual([2, []]);
     expect(run.err).toContain(`${path} cannot be used with --url`);
-    for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
+    if (path === 'restore' || path === 'recover') expect(run.err).toMatch(/add --live to work on running nodes\n$/);
+    else for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
   });
 
   it('is reached by all other commands', async () => {

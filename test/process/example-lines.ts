@@ -24,6 +24,7 @@ export const NOT_RUN: Table<string> = [
   [/^raftkv-tui explore -- python3 examples\//, 'It needs python3-etcd3. explore.test.ts runs it.'],
   [/^raftkv-tui explore --driver .* examples\/explore-service/, 'It needs python3-etcd3gw. explore.test.ts runs it.'],
   [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],
+  [/^raftkv-tui sync .* --url /, 'It needs a forwarded port. operator-folder.test.ts runs it through one.'],
   [/^raftkv-tui torture --operator --seed 1 --steps 9$/, 'It takes minutes. A proof of CI runs three such steps.'],
   [/^raftkv-tui torture --json --out \S+$/, 'It prints nothing for a minute. torture.test.ts reads such reports.'],
 ];
