@@ -8,7 +8,7 @@ export const NODE_ARGUMENTS = `node --config ${CONFIG_DIR}/node.json`;
  * log ends before that index does not have the restored data.
  */
 const FIND_PROBLEM = `
-  const { id } = require("./node.json");
+  const { id } = require(path.resolve("node.json"));
   const own = JSON.parse(fs.readFileSync(0, "utf8") || "{}").nodes?.find((node) => node.id === id);
   if (!own?.role) console.log("it does not answer");
   else if (own.lastIndex < Number(process.argv[1])) console.log("it lacks the restored data");
@@ -59,7 +59,7 @@ fi
 
 is_changed=false
 # The order of the fields does not matter.
-"$1" -e 'assert.deepStrictEqual(require("./node.json"), require("${CONFIG_DIR}/node.json"))' 2>/dev/null || is_changed=true
+"$1" -e 'assert.deepStrictEqual(require(path.resolve("node.json")), require("${CONFIG_DIR}/node.json"))' 2>/dev/null || is_changed=true
 printf '%s\\n' "$unit" | cmp -s - ${UNIT_FILE} || is_changed=true
 install -d -o raftkv -g raftkv -m 700 ${CONFIG_DIR}
 for file in *.json *.token *.crt *.key; do
