@@ -6,6 +6,17 @@ const loseDisks = (hosts: string): readonly string[] => [
   `for host in ${hosts}; do ssh $host sudo systemctl start raftkv; done`,
 ];
 
+/** The pages restart a node so often that it would look like a restart loop, so this also clears the record of its runs. */
+function switchAllTo(version: string): string {
+  const steps = [
+    'systemctl stop raftkv',
+    'rm -f /var/lib/raftkv/data/runs.json',
+    `tar -xf raftkv-tui-${version}.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui`,
+    'systemctl start raftkv',
+  ];
+  return `for i in 1 2 3; do ssh host$i 'sudo ${steps.join(' && sudo ')}' & done; wait`;
+}
+
 export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   'docs/operate/deploy.md': [
     // The service must come back after a crash.
@@ -24,7 +35,7 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
       before: 'sh upgrade.sh n1 host1',
       lines: [
         'raftkv-tui can-stop n1 --wait 1m --cluster ./prod && scp raftkv-tui-0.5.0.tgz host1: && scp raftkv-tui-0.5.0.tgz host2: && scp raftkv-tui-0.5.0.tgz host3:',
-        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.5.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
+        switchAllTo('0.5.0'),
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.5.0'; }",
       ],
     },
@@ -38,10 +49,7 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     // The later pages need the current release.
     {
       before: null,
-      lines: [
-        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod',
-        "for i in 1 2 3; do ssh host$i 'sudo systemctl stop raftkv && sudo tar -xf raftkv-tui-0.6.0.tgz --strip-components=1 -C /usr/local/lib/node_modules/raftkv-tui && sudo systemctl start raftkv' & done; wait",
-      ],
+      lines: ['raftkv-tui can-stop n1 --wait 1m --cluster ./prod', switchAllTo('0.6.0')],
     },
   ],
   'docs/operate/members.md': [

@@ -67,6 +67,8 @@ it.each(SEEDS)(
     const edges = new EdgeValues(createSeededRandom(seed), {
       url: () => url,
       until: () => null,
+      attempt: () => 'f'.repeat(32),
+      replaces: () => file.clusterId,
       deadlineMs: () => LIMITS.maxRequestDeadlineMs,
     });
     const calls = METHODS.flatMap((method) =>

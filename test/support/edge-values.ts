@@ -27,7 +27,10 @@ const acceptsKey = perSchema((schema) => accepts(schema, 'key0'));
 const candidates = perSchema(listCandidates);
 const legalCandidates = perSchema((schema) => [...new Set(candidates(schema))].filter((value) => accepts(schema, value)));
 const isWrapper = (schema: Schema) =>
-  schema instanceof z.ZodOptional || schema instanceof z.ZodDefault || schema instanceof z.ZodNullable;
+  schema instanceof z.ZodOptional ||
+  schema instanceof z.ZodDefault ||
+  schema instanceof z.ZodNullable ||
+  schema instanceof z.ZodReadonly;
 
 export class EdgeValues {
   readonly #random: RandomSource;
