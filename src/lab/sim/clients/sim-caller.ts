@@ -184,9 +184,12 @@ export class SimCaller {
     };
   }
 
-  #onFailure({ action, sent }: Operation, { kind, message, outcome }: RpcError): SimOperationResult {
+  #onFailure({ action, floor, sent }: Operation, { kind, message, outcome }: RpcError): SimOperationResult {
     const isOverLimit = (kind === 'TOO_LARGE' || kind === 'INVALID_PARAMS') && sent?.write.answer?.reply.type !== 'refused';
-    assert(!isOverLimit || action.isLegal === false, WITHIN_LIMITS, () => [action.type, message]);
+    // A transaction that only reads has no log entry, whose reply would have been checked.
+    const readsTooMuch = (): boolean =>
+      action.type === 'transaction' && this.#options.cluster.referee.model.readsTooMuch({ ...action, request: null }, floor);
+    assert(!isOverLimit || action.isLegal === false || readsTooMuch(), WITHIN_LIMITS, () => [action.type, message]);
     if (kind === 'LEASE_NOT_FOUND') this.#lease = null;
     return { outcome: outcome === 'unknown' ? 'unknown' : 'failed' };
   }

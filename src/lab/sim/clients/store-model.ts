@@ -123,6 +123,15 @@ export class StoreModel {
     return kvs.filter((kv) => kv !== null);
   }
 
+  /** Whether the result of a transaction is too large at some revision from `floor` on. */
+  readsTooMuch(command: Extract<Write, { type: 'transaction' }>, floor: number): boolean {
+    for (let revision = floor; revision <= this.#revision; revision += 1) {
+      const keys = new Map(this.allAt(revision).map((kv) => [kv.key, kv]));
+      if (new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large') return true;
+    }
+    return false;
+  }
+
   #reply(index: number, command: KvCommand): KvCommandReply {
     if (command.type === 'open-session') {
       const [leastUsed] = this.#sessions.keys();
