@@ -171,7 +171,7 @@ describe('import', () => {
   it('does not report the writes that Ctrl-C cancels as a failure to look into', async () => {
     const cluster = fakeCluster();
     vi.spyOn(cluster.kv, 'put').mockImplementation(async () => {
-      process.listeners('SIGINT').at(-1)?.('SIGINT');
+      process.emit('SIGINT', 'SIGINT');
       throw new RpcError('UNKNOWN_OUTCOME');
     });
     const run = await cli(['import', file('a.tsv', 'a\t1\n')], { cluster, env: env() });
