@@ -11,6 +11,7 @@ import {
   DRIFT,
   FIREWALLS,
   followRemedy,
+  KILLS,
   LOST_DISKS,
   ON_THIS_MACHINE,
   type Roles,
@@ -67,7 +68,8 @@ type Group = readonly [name: string, kind: 'machines' | 'local', troubles: reado
 const GROUPS: readonly Group[] = [
   ['firewalls', 'machines', [...FIREWALLS, LOST_DISKS]],
   ['silent machines', 'machines', [...SILENCES, ...BLACKOUTS]],
-  ['credentials and signals', 'machines', CREDENTIALS],
+  ['credentials and settings', 'machines', CREDENTIALS],
+  ['killed nodes', 'machines', KILLS],
   ['nodes that drift apart', 'machines', [...DRIFT, ...DISKS]],
   ['a local cluster', 'local', ON_THIS_MACHINE],
 ];

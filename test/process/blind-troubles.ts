@@ -184,6 +184,10 @@ export const CREDENTIALS: readonly Trouble[] = [
     await site.restart(one);
     return [one];
   }),
+];
+
+/** These need nodes of their own: after the restarts of other troubles, the peers would rightly report a restart loop. */
+export const KILLS: readonly Trouble[] = [
   trouble('a killed node', 'node-down', /n\d (?:keeps restarting, and )?is down/, 0, async (site, { leader }) => {
     await site.end(leader, 'SIGKILL');
     return [leader];
