@@ -7,6 +7,7 @@ import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../replica/ports.ts';
+import { ClosableDisk } from '../../storage/closable-disk.ts';
 import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
@@ -33,6 +34,8 @@ export const RECOVERY_JOURNAL = '.recover.json';
 
 export interface NodeStorageHandles {
   readonly folder: ClaimedFolder;
+  /** Lies below the injected faults. The node's parts use `faults.disk`. */
+  readonly disk: Pick<ClosableDisk, 'close'>;
   readonly faults: NodeFaultInjector;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
@@ -65,7 +68,9 @@ export async function openNodeStorage(
   const folder = await host.claimFolder(loaded, log);
   const self = asNodeId(config.id);
   const enabled = config.faults?.enabled === true;
-  const faults = new NodeFaultInjector({ self, random: host.createRandom(), clock, disk: folder.disk, enabled });
+  const disk = new ClosableDisk(folder.disk);
+  const release = (): Promise<void> => disk.close().then(() => folder.release());
+  const faults = new NodeFaultInjector({ self, random: host.createRandom(), clock, disk, enabled });
   const latest = (name: string): LatestFile =>
     new LatestFile(faults.disk, dataDir, name, ({ message }) => log('warn', `cannot write ${name}`, { error: message }));
   const files = { features: latest(FEATURES_FILE), ownDiskFile: latest(DISK_FILE), peerDisksFile: latest(PEER_DISKS_FILE) };
@@ -96,12 +101,15 @@ export async function openNodeStorage(
       onSync: (milliseconds: number) => onSync(milliseconds),
     };
     openRaftLogStore(host.probe?.adjustStorage(options) ?? options, (error, value) => {
-      if (value === null) return void folder.release().finally(() => reject(error));
+      if (value === null) return void release().finally(() => reject(error));
       const { store: logStore, snapshots, neededFiles, recovered } = value;
       beginRun(faults.disk, { host, dataDir, clusterId: config.clusterId }, recovered, log).then(
         (ownDisk) =>
-          resolve({ opened: { folder, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs }, recovered }),
-        (failure) => logStore.close(() => void folder.release().finally(() => reject(failure))),
+          resolve({
+            opened: { folder, disk, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs },
+            recovered,
+          }),
+        (failure) => logStore.close(() => void release().finally(() => reject(failure))),
       );
     });
   });
@@ -118,12 +126,13 @@ export async function closeNodeStorage(
   opened: NodeStorageHandles,
   whileLocked?: (folder: ClaimedFolder) => Promise<void>,
 ): Promise<void> {
-  const { folder, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
+  const { folder, disk, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
   // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
   faults.set(NO_ACTIVE_FAULT_RULES);
   faults.stop();
   await new Promise<void>((resolve) => logStore.close(() => resolve()));
   await Promise.all([features.written, ownDiskFile.written, peerDisksFile.written]);
+  await disk.close();
   await whileLocked?.(folder);
   await folder.release();
 }
