@@ -227,7 +227,7 @@ export class CallAdmission {
       if (queue === undefined) return;
       if (!queue.isWaiting) continue;
       const isLate = queue.waitsSince <= from - maxWaitMs && !kept.has(queue);
-      if (isLate) queue.refuseNext();
+      if (isLate) queue.refuseNext(from - maxWaitMs);
       passedOver = isLate ? 0 : passedOver + 1;
       if (queue.isWaiting) this.#waiting.push(queue);
       if (isLate && this.#clock.now() >= until) return;

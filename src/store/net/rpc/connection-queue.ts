@@ -1,9 +1,16 @@
 /** Queue of one connection's frames that wait for admission. */
 
+/** Refuses many frames at once, at a much lower cost for each. */
+export interface BulkRefusal {
+  readonly accepts: (frame: Buffer) => boolean;
+  readonly refuse: (frames: readonly Buffer[]) => void;
+}
+
 export interface ConnectionQueueCallbacks {
   readonly hasRoom: () => boolean;
   readonly serve: (frame: Buffer) => void;
   readonly refuse: (frame: Buffer) => void;
+  readonly bulk?: BulkRefusal;
   readonly pause: () => void;
   /** Called when none of the connection's frames waits for admission, so that reading from it can resume. */
   readonly resume: () => void;
@@ -21,6 +28,8 @@ interface AdmissionController {
 
 /** A sender needs this long to send new data after its TCP window has opened. Until then, data may be old. */
 const REFILL_MS = 10;
+/** After this many refusals, the next connection has its turn. */
+const MAX_BULK_FRAMES = 256;
 
 export class ConnectionQueue {
   readonly #controller: AdmissionController;
@@ -106,8 +115,17 @@ export class ConnectionQueue {
     this.#withNext(this.#handlers.serve);
   }
 
-  refuseNext(): void {
-    this.#withNext(this.#handlers.refuse);
+  /** Refuses the next frame. If they can be refused in bulk, it also refuses those after it that have arrived by `arrivedBy`. */
+  refuseNext(arrivedBy: number): void {
+    const { bulk, refuse } = this.#handlers;
+    const frames: Buffer[] = [];
+    while (frames.length < MAX_BULK_FRAMES) {
+      const waiting = this.#frames[this.#next + frames.length];
+      if (waiting === undefined || waiting.arrivedAt > arrivedBy || bulk?.accepts(waiting.frame) !== true) break;
+      frames.push(waiting.frame);
+    }
+    if (frames.length === 0) this.#withNext(refuse);
+    else this.#withNext(() => bulk?.refuse(frames), frames.length);
   }
 
   /** Discards the waiting frames. The controller drops the queue at its next turn. */
@@ -117,10 +135,11 @@ export class ConnectionQueue {
     this.#next = 0;
   }
 
-  #withNext(run: (frame: Buffer) => void): void {
+  /** Removes `count` frames from the queue, and calls `run` with the first of them. */
+  #withNext(run: (frame: Buffer) => void, count = 1): void {
     const waiting = this.#frames[this.#next];
     if (waiting === undefined) return;
-    this.#next += 1;
+    this.#next += count;
     if (this.#next === this.#frames.length) {
       this.#frames = [];
       this.#next = 0;

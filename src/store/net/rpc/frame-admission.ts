@@ -3,7 +3,7 @@
 import { LIMITS } from '../../../base/limits.ts';
 import type { FrameSocket } from '../socket.ts';
 import type { CallAdmission } from './call-admission.ts';
-import type { ConnectionQueue } from './connection-queue.ts';
+import type { BulkRefusal, ConnectionQueue } from './connection-queue.ts';
 
 /** Above these limits the connection is not read, so that the sender's TCP window fills. */
 export interface ConnectionInflightLimits {
@@ -15,6 +15,7 @@ export interface FrameAdmissionCallbacks {
   readonly serve: (frame: Buffer) => void;
   /** Refuses the calls of a frame that has waited too long for admission. */
   readonly refuse: (frame: Buffer) => void;
+  readonly bulk?: BulkRefusal;
 }
 
 export class FrameAdmission {

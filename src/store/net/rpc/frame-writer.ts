@@ -14,6 +14,7 @@ const SMALL_FRAME_UNITS = 1_024;
 const FINAL_TEXT_FRAME = 0x81;
 /** From this length on, a frame's header has this value, and the length follows in two bytes. */
 const EXTENDED_LENGTH = 126;
+export const MAX_HEADER_BYTES = 4;
 
 interface Batch {
   readonly texts: string[];
@@ -96,18 +97,24 @@ export class FrameWriter {
     return true;
   }
 
+  /** Whether `sendEncoded` can be used. */
+  get canSendEncoded(): boolean {
+    return this.#features.isServer && this.#features.stream !== null;
+  }
+
+  /** Sends complete frames immediately, after the texts that were written before. */
+  sendEncoded(frames: Buffer): void {
+    if (this.#batches.length > 0) this.flush();
+    if (this.#socket.readyState === this.#socket.OPEN) this.#features.stream?.write(frames);
+  }
+
   flush(): void {
     const frames = this.#takeBatches().map(({ texts }) => (texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`));
     // No frame may follow the close frame.
     if (this.#socket.readyState !== this.#socket.OPEN) return;
-    const { isServer, stream } = this.#features;
-    if (
-      isServer &&
-      stream !== null &&
-      frames.length >= MANY_FRAMES &&
-      frames.every(({ length }) => length <= SMALL_FRAME_UNITS)
-    ) {
-      stream.write(encodeSmallFrames(frames));
+    const { stream } = this.#features;
+    if (this.canSendEncoded && frames.length >= MANY_FRAMES && frames.every(({ length }) => length <= SMALL_FRAME_UNITS)) {
+      stream?.write(encodeSmallFrames(frames));
       return;
     }
     stream?.cork();
@@ -132,17 +139,22 @@ export class FrameWriter {
 
 /**
  * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is much of the cost
- * of refusing a flood. Without compression it queues nothing itself, so the order of frames is kept.
+ * of a small response. Without compression it queues nothing itself, so the order of frames is kept.
  */
 function encodeSmallFrames(texts: readonly string[]): Buffer {
   const frames = texts.map((text) => ({ text, bytes: Buffer.byteLength(text) }));
-  const buffer = Buffer.allocUnsafe(frames.reduce((sum, { bytes }) => sum + bytes + 4, 0));
+  const buffer = Buffer.allocUnsafe(frames.reduce((sum, { bytes }) => sum + bytes + MAX_HEADER_BYTES, 0));
   let end = 0;
   for (const { bytes, text } of frames) {
-    end = buffer.writeUInt8(FINAL_TEXT_FRAME, end);
-    end = buffer.writeUInt8(Math.min(bytes, EXTENDED_LENGTH), end);
-    if (bytes >= EXTENDED_LENGTH) end = buffer.writeUInt16BE(bytes, end);
+    end = writeFrameHeader(buffer, end, bytes);
     end += buffer.write(text, end);
   }
   return buffer.subarray(0, end);
+}
+
+/** Writes the header of a server's text frame of less than 64 KiB, and returns the offset after it. */
+export function writeFrameHeader(buffer: Buffer, offset: number, textBytes: number): number {
+  buffer[offset] = FINAL_TEXT_FRAME;
+  buffer[offset + 1] = Math.min(textBytes, EXTENDED_LENGTH);
+  return textBytes < EXTENDED_LENGTH ? offset + 2 : buffer.writeUInt16BE(textBytes, offset + 2);
 }

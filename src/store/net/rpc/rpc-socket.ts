@@ -19,9 +19,10 @@ import { FrameAdmission } from './frame-admission.ts';
 import { FrameWriter, flushQueuedWebSocketFrames } from './frame-writer.ts';
 import { LivenessMonitor } from './liveness-monitor.ts';
 import { CLOSED, OutgoingCalls, OVERLOADED, type UnsentCallReason } from './outgoing-calls.ts';
+import { encodeRefusals, isPlainCall } from './plain-refusals.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
-import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, refuseUnparsedCall } from './wire-errors.ts';
+import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS } from './wire-errors.ts';
 
 const GOING_AWAY = 1001;
 /** The reason with which a stopping node states that it has answered every call that it ran. */
@@ -32,6 +33,7 @@ const RECEIVING_EVERY_MS = 100;
 const TRY_AGAIN_LATER = 1013;
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
+const UNREAD = 'answers are not being read';
 
 /** Sends and receives JSON-RPC calls over an open WebSocket. From then on, only this object may use the socket. */
 export class RpcSocket {
@@ -79,7 +81,11 @@ export class RpcSocket {
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
     this.#admission = new FrameAdmission(socket, bounds, admission, {
       serve: (frame) => this.#parse(frame, (calls) => this.#serve(calls, frame.length)),
-      refuse: (frame) => this.#refuseAsOverloaded(frame),
+      refuse: (frame) => this.#parse(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data)),
+      bulk: {
+        accepts: (frame) => this.#writer.canSendEncoded && this.link?.isFaulty !== true && isPlainCall(frame),
+        refuse: (frames) => this.#refusePlainCalls(frames),
+      },
     });
     this.#liveness = new LivenessMonitor(socket, {
       clock,
@@ -243,10 +249,10 @@ export class RpcSocket {
     if (frame.refused !== undefined) this.#countBadFrame(false);
   }
 
-  #refuseAsOverloaded(frame: Buffer): void {
-    const response = refuseUnparsedCall(frame);
-    if (response !== null) this.#reply(response, true);
-    else this.#parse(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data));
+  #refusePlainCalls(frames: readonly Buffer[]): void {
+    if (!this.isOpen) return;
+    if (this.bufferedBytes > this.#limits.sendBufferBytes) this.#abort(UNREAD);
+    else this.#writer.sendEncoded(encodeRefusals(frames));
   }
 
   #refuseBadFrame(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, isFatal: boolean): void {
@@ -263,7 +269,7 @@ export class RpcSocket {
   }
 
   #reply(text: string, joins: boolean): void {
-    if (this.isOpen && !this.#send(text, joins)) this.#abort('answers are not being read');
+    if (this.isOpen && !this.#send(text, joins)) this.#abort(UNREAD);
   }
 
   #sendCall(call: string): UnsentCallReason | null {

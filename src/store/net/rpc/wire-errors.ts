@@ -17,21 +17,6 @@ export function buildRpcErrorResponse(id: JsonRpcId | null, kind: ErrorKind, dat
   return { jsonrpc: '2.0', id, error: { code, message, data: { kind, outcome, ...data } } };
 }
 
-const CALL_HEAD = /^(\{"jsonrpc":"2\.0","id":(?:0|[1-9]\d{0,14})),"method":/;
-const CALL_HEAD_BYTES = 48;
-const OVERLOADED_ERROR = JSON.stringify(
-  buildRpcErrorResponse(0, 'OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }).error,
-);
-
-/**
- * The response OVERLOADED to a frame that begins as a single call usually does; null for any other. Parsing the call and
- * serializing the error would be half of the cost of a refusal.
- */
-export function refuseUnparsedCall(frame: Buffer): string | null {
-  const head = CALL_HEAD.exec(frame.toString('latin1', 0, CALL_HEAD_BYTES));
-  return head === null ? null : `${head[1]},"error":${OVERLOADED_ERROR}}`;
-}
-
 /** An unknown code, which may come from another release, becomes INTERNAL. */
 export function rpcErrorFromResponse(error: NonNullable<JsonRpcResponse['error']>): RpcError {
   const kind = errorKindFromRpcCode(error.code);

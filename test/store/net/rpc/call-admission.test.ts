@@ -228,6 +228,23 @@ describe('refusals', () => {
     expect(one.refused.length).toBe(5);
   });
 
+  it('are made in bulk, up to a frame that is not late or not plain', () => {
+    const world = new World({ calls: [0, 0], reservedCalls: 0, refusalShare: 1 });
+    const refused: string[] = [];
+    const queue = world.controller.join({
+      hasRoom: () => true,
+      serve: () => expect.fail('no call is admitted'),
+      refuse: (frame) => refused.push(`parsed ${frame}`),
+      bulk: { accepts: (frame) => `${frame}` !== 'c', refuse: (frames) => refused.push(frames.join('')) },
+      pause: () => {},
+      resume: () => {},
+    });
+    for (const text of 'abcde') queue.hold(Buffer.from(text));
+    queue.hold(Buffer.from('f'), 40);
+    world.pass(60);
+    expect([refused, queue.waitingFrames]).toEqual([['ab', 'parsed c', 'de'], 1]);
+  });
+
   it('take no more than their share of the time', () => {
     const world = new World({ turnFrames: 1_000, refusalShare: 0.2 });
     const one = new Connection(world);

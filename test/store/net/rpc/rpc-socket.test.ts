@@ -297,6 +297,17 @@ describe('overload', () => {
     raw.destroy();
   });
 
+  it('refuses each call of a long run once and in order, also around one that must be parsed', async () => {
+    const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
+    const node = await serve({}, {}, { admission: new CallAdmission(limits, systemClock) });
+    const raw = await RawClient.upgraded(node.server.port);
+    const ids = Array.from({ length: 1_000 }, (_, id) => (id === 300 ? -id : id));
+    raw.write(Buffer.concat(ids.map((id) => frame({ payload: call(id) }))));
+    await raw.until('"id":999,');
+    expect([...raw.text.matchAll(/"id":(-?\d+)/g)].map(([, id]) => Number(id))).toEqual(ids);
+    raw.destroy();
+  });
+
   it('closes a connection when a frame that had to wait turns out not to be text', async () => {
     const { handler, release, called } = held();
     const admission = new CallAdmission(
