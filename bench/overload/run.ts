@@ -31,6 +31,7 @@ const NAME = 'overload';
 const MIB = 1_048_576;
 const DEAF = 32;
 const DEAF_ASKING = 4;
+const WARM_UP = { puts: 1_000_000, maxSeconds: 90 };
 
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-overload-');
@@ -72,6 +73,19 @@ function usage(): () => string {
     [before, since] = [now, at];
     return words;
   };
+}
+
+/**
+ * Brings the nodes to their steady state, with as many puts in flight as a node admits. On new nodes the peak would be too low,
+ * and V8 would double its young generation at some moment, which adds up to 64 MiB with or without a flood.
+ */
+async function warmUp(): Promise<void> {
+  const flood = new Flood(valueBytes);
+  await flood.open(urlOf(await new Watch(client, pids).leader()), token, connections);
+  for (let second = 0; second < WARM_UP.maxSeconds && flood.counts.accepted < WARM_UP.puts; second += 1)
+    await flood.saturate(Math.ceil(LIMITS.inflightCallsMost / connections), 1);
+  await flood.settled(20_000);
+  flood.close();
 }
 
 /** Puts to the leader far beyond what it can do. */
@@ -218,6 +232,7 @@ async function deafWatchers(): Promise<void> {
 
 try {
   const wanted = values.only.split(',');
+  if (wanted.includes('window') || wanted.includes('overload')) await warmUp();
   if (wanted.includes('window')) await overload('with the window', LIMITS.inflightPerConnection);
   if (wanted.includes('overload')) await overload('without the window');
   if (wanted.includes('follower')) await stoppedFollower();

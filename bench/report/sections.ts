@@ -38,7 +38,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
       { command: `figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
       { command: `figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
     ],
-    overload: [{ command: `overload --only window,overload --seconds ${seconds}`, times: rounds, seconds: 9 + 4 * seconds }],
+    overload: [{ command: 'overload', times: rounds, seconds: 95 }],
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
     restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) }],
     commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
