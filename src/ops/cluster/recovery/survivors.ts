@@ -9,7 +9,7 @@ import { KvMachine } from '../../../store/kv/machine.ts';
 import { areInConflict, cutAfter, type Lineage, merge } from '../../../store/net/peers/lineage.ts';
 import { readLineage, readVerdict } from '../../../store/node/data/disk-files.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
-import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { LogEntry, LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
 import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
 
@@ -41,18 +41,20 @@ export async function planRecovery(dirs: ReadonlyMap<string, string>, members: r
   const nodes: SurvivingNodeData[] = [];
   const histories: NodeHistory[] = [];
   let best: DataDirectoryInspection | null = null;
+  let fork: string | null = null;
   for (const [id, dir] of dirs) {
     // The surviving disks are inspected one after the other, since each inspection may need as much memory as a node.
     const { remains, found } = await inspectNode(id, dir);
     nodes.push(remains);
     if (found !== null) histories.push({ id, lineage: lineageOf(found) });
+    if (found !== null && best !== null && haveForked(best, found)) fork ??= describeRivals(best.owner.nodeId, id);
     if (found !== null && remains.state !== 'empty' && (best === null || hasMore(logOf(found), logOf(best)))) best = found;
   }
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
     throw new ClusterError(`No disk has any data left. Restore a backup: raftkv-tui restore FILE${problems.join('')}`);
   }
-  const conflict = describeConflict(histories);
+  const conflict = describeConflict(histories) ?? fork;
   if (conflict !== null)
     throw new ClusterError(
       `Nothing was changed: ${conflict} Compare them with raftkv-tui inspect, and move the wrong data folder aside.`,
@@ -96,10 +98,24 @@ interface NodeHistory {
 export function describeConflict(nodes: readonly NodeHistory[]): string | null {
   for (const { id, lineage } of nodes) {
     const rival = nodes.find((other) => other.id !== id && areInConflict(lineage, other.lineage));
-    if (rival !== undefined)
-      return `${id} and ${rival.id} have committed different entries. One of them may have a folder from a rehearsal.`;
+    if (rival !== undefined) return describeRivals(id, rival.id);
   }
   return null;
+}
+
+const describeRivals = (one: string, other: string): string =>
+  `${one} and ${other} have committed different entries. One of them may have a folder from a rehearsal.`;
+
+/**
+ * Folders of releases before 0.6.0 have no lineage. In one history, an index and a term identify an entry (Raft §5.3). So the
+ * last committed entry of one log is compared with the other log, as far as that reaches.
+ */
+function haveForked(one: DataDirectoryInspection, other: DataDirectoryInspection): boolean {
+  return [one, other].some(({ commitIndex }) => {
+    const index = Math.min(commitIndex, one.last.index, other.last.index);
+    const [a, b] = [entryAt(one, index), entryAt(other, index)];
+    return a !== null && b !== null && a.term === b.term && (a.time !== b.time || a.data !== b.data);
+  });
 }
 
 /** A node stores its lineage only at the start of a term, so the log tells how far the last term reaches. */
@@ -141,10 +157,15 @@ function holdsCommitted(log: ComparedLog, other: ComparedLog): boolean {
   return log.last.index >= commitIndex && log.termAt(commitIndex) === other.termAt(commitIndex);
 }
 
-function termAt({ entries, last, offset }: DataDirectoryInspection, index: LogIndex): Term | null {
+function termAt(found: DataDirectoryInspection, index: LogIndex): Term | null {
+  const { last, offset } = found;
   if (index === last.index) return last.term;
   if (index === offset.index) return offset.term;
-  for (const entry of entries) if (entry.index === index) return entry.term;
+  return entryAt(found, index)?.term ?? null;
+}
+
+function entryAt({ entries }: DataDirectoryInspection, index: number): LogEntry | null {
+  for (const entry of entries) if (entry.index === index) return entry;
   return null;
 }
 

@@ -1,13 +1,15 @@
 /** Which disk has the most, and what is said of the others. */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asWallClockTime } from '../../../../src/base/brand.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { planRecovery, replayWholeLog } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
-import { CLUSTER_ID, writeNode } from './written-node.ts';
+import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
 
 let home = '';
 beforeEach(() => {
@@ -59,6 +61,16 @@ describe('the plan of a recovery', () => {
       );
     await expect(plan(5, {})).rejects.toThrow('n1 and n2 have committed different entries');
   });
+
+  it.each([{ data: entriesOf([7])[0]?.data ?? '' }, { time: asWallClockTime(2_500) }])(
+    'compares the entries themselves on disks without a lineage (%o)',
+    async (change) => {
+      const terms = [1, 1, 1, 1, 1, 1];
+      const forked = entriesOf(terms).map((entry) => (entry.index > 1 ? { ...entry, ...change } : entry));
+      await writeNode(join(home, 'n2'), 'n2', terms, forked);
+      await expect(plan(5, { n1: [1, 1, 1, 1] })).rejects.toThrow('n1 and n2 have committed different entries');
+    },
+  );
 
   it('reports that two of four disks have all acknowledged writes', async () => {
     expect(await plan(4, { n1: [1, 1], n3: [1, 1, 1] })).toMatchObject({ losesNothing: true, best: { last: { index: 3 } } });

@@ -19,7 +19,7 @@ export const entriesOf = (terms: readonly number[]): readonly LogEntry[] =>
   }));
 
 /** A log whose entries have these terms; the first half is known to be committed. */
-export async function writeNode(dir: string, id: string, terms: readonly number[]): Promise<void> {
+export async function writeNode(dir: string, id: string, terms: readonly number[], entries = entriesOf(terms)): Promise<void> {
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const { store } = await new Promise<OpenedRaftLogStore>((resolve, reject) => {
     openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: CLUSTER_ID, nodeId: asNodeId(id) }, (error, opened) =>
@@ -27,7 +27,7 @@ export async function writeNode(dir: string, id: string, terms: readonly number[
     );
   });
   const hardState = { term: asTerm(terms.at(-1) ?? 0), votedFor: null, repairFrom: null };
-  for (const entry of entriesOf(terms)) {
+  for (const entry of entries) {
     const commit = asLogIndex(Math.min(entry.index - 1, Math.floor(terms.length / 2)));
     await new Promise<void>((resolve, reject) => {
       store.append({ hardState: entry.index === 1 ? hardState : null, entries: [entry], commit }, (error) =>
