@@ -18,13 +18,17 @@ export interface ProgressBarState {
   readonly noun: string;
 }
 
+interface Sample extends ProgressBarState {
+  readonly at: number;
+}
+
 export class ProgressBar {
   readonly #line: StatusLine;
   readonly #now: () => number;
   readonly #startedAt: number;
   #shownAt: number;
-  #doneAtStart: number | null = null;
-  #countAtStart = 0;
+  /** Rates count from the first update, since a command may continue earlier work. */
+  #first: Sample | null = null;
 
   constructor(sink: TextSink, quiet: boolean, now: () => number = () => performance.now()) {
     this.#line = new StatusLine(sink, quiet);
@@ -35,26 +39,24 @@ export class ProgressBar {
 
   /** Updates the progress bar. Cheap enough to call for every record. */
   update(state: ProgressBarState): void {
-    if (this.#doneAtStart === null) {
-      this.#doneAtStart = state.done;
-      this.#countAtStart = state.count;
-    }
     const now = this.#now();
+    this.#first ??= { ...state, at: now };
     if (now - this.#shownAt < (this.#line.isLive ? LIVE_MS : PLAIN_MS)) return;
     this.#shownAt = now;
-    this.#line.show(this.#text(state, now - this.#startedAt));
+    this.#line.show(this.#text(state, now, this.#first));
   }
 
   end(): void {
     this.#line.end();
   }
 
-  #text({ done, total, count, noun }: ProgressBarState, elapsedMs: number): string {
-    const rate = ((count - this.#countAtStart) / elapsedMs) * 1_000;
-    const head = `${formatCountWithNoun(count, noun.replace(/s\b/, ''), noun)}  ${formatWithCommas(rate)}/s`;
-    if (total === null || total <= 0) return `${head}  ${formatElapsedTime(elapsedMs)}`;
+  #text({ done, total, count, noun }: ProgressBarState, now: number, first: Sample): string {
+    const elapsedMs = now - first.at;
+    const rate = elapsedMs > 0 ? `  ${formatWithCommas(((count - first.count) / elapsedMs) * 1_000)}/s` : '';
+    const head = `${formatCountWithNoun(count, noun.replace(/s\b/, ''), noun)}${rate}`;
+    if (total === null || total <= 0) return `${head}  ${formatElapsedTime(now - this.#startedAt)}`;
     const part = Math.min(1, done / total);
-    const progressed = done - (this.#doneAtStart ?? 0);
+    const progressed = done - first.done;
     const leftMs = progressed > 0 ? ((total - done) / progressed) * elapsedMs : null;
     const eta = leftMs === null ? '' : `  ${formatElapsedTime(Math.max(0, leftMs))} left`;
     return `${renderProgressBar(part)} ${String(Math.floor(part * 100)).padStart(3)}%  ${head}${eta}`;
