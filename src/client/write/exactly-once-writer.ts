@@ -35,7 +35,7 @@ export class ExactlyOnceWriter {
   /** The writes whose callers got an unknown outcome and have learned nothing since. A caller of `retryUnknown` means one. */
   readonly #unreported = new Set<SessionWrite>();
   /** Why the latest attempt to open a session has failed; null once one has succeeded. */
-  #sessionProblem: string | null = null;
+  #sessionProblem: RpcError | null = null;
   #pendingCount = 0;
   #idle: PromiseWithResolvers<void> | null = null;
 
@@ -51,8 +51,20 @@ export class ExactlyOnceWriter {
     );
     const [order, window] = [new WriteOrder(), new WriteWindow()];
     const problems = (): readonly string[] =>
-      this.#sessionProblem === null ? failures() : [...failures(), `Last error: ${this.#sessionProblem}`];
-    this.#context = { runtime, caller, order, session, window, inDoubt, failures: problems, advancedAt: 0, pipelinesFrom: 0 };
+      this.#sessionProblem === null ? failures() : [...failures(), `Last error: ${this.#sessionProblem.message}`];
+    const isOverloaded = (): boolean => this.#sessionProblem?.kind === 'OVERLOADED';
+    this.#context = {
+      runtime,
+      caller,
+      order,
+      session,
+      window,
+      inDoubt,
+      failures: problems,
+      isOverloaded,
+      advancedAt: 0,
+      pipelinesFrom: 0,
+    };
     this.#deadlineOf = deadlineOf;
   }
 
@@ -163,9 +175,9 @@ export class ExactlyOnceWriter {
   async #openSession(): Promise<number> {
     const { caller, runtime } = this.#context;
     const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
-    const onFailure = ({ kind, message }: RpcError): void => {
+    const onFailure = (error: RpcError): void => {
       // The search for the leader explains these two better.
-      this.#sessionProblem = kind === 'NOT_LEADER' || kind === 'UNKNOWN_OUTCOME' ? null : message;
+      this.#sessionProblem = error.kind === 'NOT_LEADER' || error.kind === 'UNKNOWN_OUTCOME' ? null : error;
     };
     const call = { method: 'session.open', params: {}, deadline, changes: false, to: 'leader', onFailure } as const;
     const { session } = parseRpcResult('session.open', await caller.run(call));

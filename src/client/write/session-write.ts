@@ -33,6 +33,8 @@ export interface WriteContext {
   readonly inDoubt: Set<SessionWrite>;
   /** Returns the reasons why nodes cannot be reached. */
   readonly failures: () => readonly string[];
+  /** Whether the leader had no room for the latest attempt to open a session. */
+  readonly isOverloaded: () => boolean;
   /** When a write that others had to follow has last succeeded. */
   advancedAt: number;
   /** The time from which writes may use `after` again. */
@@ -317,7 +319,7 @@ export class SessionWrite {
     if (this.#context.caller.isClosed)
       return new RpcError('NO_QUORUM', { detail: 'The client was closed before the write was sent.', reason: CLIENT_CLOSED });
     const why = ['Time ran out before the write was sent.', cause, this.#context.failures().join('; ')];
-    return new RpcError('NO_QUORUM', { detail: why.filter(Boolean).join(' ') });
+    return new RpcError(this.#context.isOverloaded() ? 'OVERLOADED' : 'NO_QUORUM', { detail: why.filter(Boolean).join(' ') });
   }
 }
 
