@@ -4,7 +4,8 @@
  * the core accepts move to `PendingReplies`. The others fail here, and have definitely not happened.
  *
  * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.
- * Writes stay in the queue, in their order, while `WriteAdmission` has no room. A retry of a write that is in the log needs none.
+ * Writes stay in the queue while `WriteAdmission` has no room, and `FairOrder` lets their clients take turns. A retry of a write
+ * that is in the log needs no room.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -17,6 +18,7 @@ import { decodeKvCommand } from '../kv/command-text.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { RaftCore } from '../raft/core.ts';
 import { BATCH_FEATURE, explainMemberBlockingFeatures } from '../raft/members/features.ts';
+import { FairOrder } from './fair-order.ts';
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
 import { includesWrite, type PendingReplies, type QueuedLinearizableRead, type QueuedProposal } from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
@@ -49,6 +51,8 @@ export class CallQueue {
   #entryUnits = 0;
   /** Null unless this node leads. */
   #admission: WriteAdmission | null = null;
+  /** Null while no write has to wait. */
+  #fairOrder: FairOrder | null = null;
   /** The size of the writes in `proposals` that wait for room in the backlog. */
   #heldUnits = 0;
   /** No unapplied entry up to this one has binary keys, as long as this node leads in that term. */
@@ -83,8 +87,10 @@ export class CallQueue {
 
   /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
   submitToCore(now: Millis): void {
-    this.#heldUnits = 0;
     if (!this.#core.isLeader) this.#admission = null;
+    if (this.#heldUnits > 0 || this.#admission?.hasRoom === false) this.#fairOrder ??= new FairOrder();
+    else this.#fairOrder = null;
+    this.#heldUnits = 0;
     if (this.proposals.length > 0) this.#propose(now);
     if (this.reads.length > 0) this.#read(now);
   }
@@ -135,7 +141,7 @@ export class CallQueue {
 
   #propose(now: Millis): void {
     const time = this.#clock.wallTime();
-    const queued = this.proposals;
+    const queued = this.#fairOrder?.sort(this.proposals) ?? this.proposals;
     this.proposals = [];
     for (const call of queued) {
       const { deadline, done } = call;
@@ -189,10 +195,13 @@ export class CallQueue {
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
     const result = this.#core.propose(now, time, data);
-    if (result.ok) this.#admission?.appended(now, data.length);
-    // The writes of one call have the same deadline.
-    if (result.ok) this.#pendingReplies.addProposal(result.at, first.deadline, writes);
-    else for (const { done } of writes) done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
+    if (result.ok) {
+      this.#admission?.appended(now, data.length);
+      this.#fairOrder?.appended(first.client, data.length);
+      // The writes of one call have the same deadline.
+      this.#pendingReplies.addProposal(result.at, first.deadline, writes);
+    } else
+      for (const { done } of writes) done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
   }
 
   /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
@@ -212,7 +221,10 @@ export class CallQueue {
     if (admission === null) return true;
     const { appendBy, data, deadline, done } = call;
     const isTooLate = admission.isTooLate(now, deadline, this.#entryUnits + data.length, this.#heldUnits);
-    if (admission.hasRoom && !isTooLate) return true;
+    if (!isTooLate && this.#heldUnits === 0) {
+      if (admission.hasRoomAfter(this.#entryUnits)) return true;
+      if (this.#fairOrder?.hasOneWrite(call.client) && admission.takeFromReserve(data.length)) return true;
+    }
     if (isTooLate || now >= appendBy)
       done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: CONGESTED_RETRY_MS });
     else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done({ ok: false, error: 'OVERLOADED' });

@@ -74,4 +74,6 @@ export interface ProposalAdmissionTraits {
   readonly textForm?: { readonly data: string; readonly feature: Feature } | null;
   /** The command's place in its session. Default: none. */
   readonly request?: SessionRequestId | null;
+  /** Whether it opens a session or expires leases. It then does not wait for other writes without a session. Default: false. */
+  readonly isHousekeeping?: boolean;
 }

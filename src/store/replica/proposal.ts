@@ -30,7 +30,15 @@ export function toProposal(command: KvCommand): Proposal {
   const request = command.type === 'open-session' ? null : command.request;
   const sequence = request?.sequence ?? 0;
   const textForm = hasBinaryKeys(data) ? textFormOf(command, sequence) : null;
-  return { data, request, textForm, growsStore: growsStore(command), feature: newestFeatureOf(command, data, sequence) };
+  const isHousekeeping = command.type === 'open-session';
+  return {
+    data,
+    request,
+    textForm,
+    isHousekeeping,
+    growsStore: growsStore(command),
+    feature: newestFeatureOf(command, data, sequence),
+  };
 }
 
 function textFormOf(command: KvCommand, sequence: number): Proposal['textForm'] {

@@ -320,7 +320,7 @@ export class Replica {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, feature = null, request = null, textForm = null }: ProposalAdmissionTraits = {},
+    { growsStore = true, feature = null, request = null, textForm = null, isHousekeeping = false }: ProposalAdmissionTraits = {},
     batch?: symbol,
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
@@ -336,7 +336,18 @@ export class Replica {
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
-    this.#calls.proposals.push({ data, deadline, appendBy, done, needs, request, textForm, batch: mayShareEntry ? batch : null });
+    const client = request?.session ?? (isHousekeeping ? 'housekeeping' : 'without a session');
+    this.#calls.proposals.push({
+      data,
+      deadline,
+      appendBy,
+      done,
+      needs,
+      request,
+      client,
+      textForm,
+      batch: mayShareEntry ? batch : null,
+    });
     this.#turns.schedule();
   }
 
@@ -538,7 +549,7 @@ export class Replica {
       done(ok);
       this.#turns.schedule();
     };
-    this.propose(command, deadline, answered, { growsStore: false, feature: TRANSACTIONS_RAFT_FEATURE });
+    this.propose(command, deadline, answered, { growsStore: false, isHousekeeping: true, feature: TRANSACTIONS_RAFT_FEATURE });
   }
 
   #armExpiry(): void {

@@ -13,9 +13,11 @@
 
 /** A leader with a smaller backlog admits a write of any size. A link of 1 Mbit/s carries it in a quarter of a second. */
 const IDLE_UNITS = 32 * 1_024;
+/** On congested links, small writes may exceed the limit of the backlog by this much together. */
+const RESERVE_UNITS = 4 * 1_024;
 const BACKLOG_MS = 1_000;
 const SLOW_TRANSFER_MS = BACKLOG_MS / 2;
-/** A write may wait for this share of its time. Otherwise small writes would fill the queue until no large one fits. */
+/** A write may wait in a queue for this share of its time. Otherwise small writes would fill it until no large one fits. */
 const WAIT_SHARE = 2 / 3;
 /** The rest of a write's time is left for the disks and the response. */
 const TRANSFER_SHARE = 0.9;
@@ -32,9 +34,25 @@ export class WriteAdmission {
   #slow: { readonly endedAt: number; readonly msPerUnit: number } | null = null;
   /** The better speed of the last two transfers if both were slow, and otherwise 0. */
   #msPerUnit = 0;
+  #reserveLeftUnits = RESERVE_UNITS;
 
   get hasRoom(): boolean {
-    return this.#backlogUnits < IDLE_UNITS + this.#recentUnits;
+    return this.hasRoomAfter(0);
+  }
+
+  /** `entryUnits` of the write's batch are admitted already. On congested links, a whole batch could double the backlog. */
+  hasRoomAfter(entryUnits: number): boolean {
+    return this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) < IDLE_UNITS + this.#recentUnits;
+  }
+
+  /**
+   * Makes room for a small write, if the speed of the links is known. Otherwise it would wait for room first, and then travel in
+   * one message with the large writes that have waited too, which takes twice as long.
+   */
+  takeFromReserve(units: number): boolean {
+    if (this.#msPerUnit === 0 || units > this.#reserveLeftUnits) return false;
+    this.#reserveLeftUnits -= units;
+    return true;
   }
 
   /** Whether a write would miss its deadline, if `queuedUnits` of other writes wait before it. */
@@ -43,7 +61,8 @@ export class WriteAdmission {
     const backlogMs = Math.max(0, this.#backlogUnits * this.#msPerUnit - (now - this.#progressAt));
     const waitMs = backlogMs + queuedUnits * this.#msPerUnit;
     const leftMs = deadline - now;
-    return waitMs > WAIT_SHARE * leftMs || waitMs + units * this.#msPerUnit > TRANSFER_SHARE * leftMs;
+    const queuesTooLong = queuedUnits >= IDLE_UNITS && waitMs > WAIT_SHARE * leftMs;
+    return queuesTooLong || waitMs + units * this.#msPerUnit > TRANSFER_SHARE * leftMs;
   }
 
   appended(now: number, units: number): void {
@@ -58,6 +77,7 @@ export class WriteAdmission {
       this.#average(now, receivedUnits);
       this.#time(now, receivedUnits);
     }
+    if (this.hasRoom) this.#reserveLeftUnits = RESERVE_UNITS;
     if (this.#timed !== null) return;
     if (this.#slow !== null && now - this.#slow.endedAt > BACKLOG_MS) this.#endCongestion();
     if (backlogUnits >= IDLE_UNITS) this.#timed = { since: now, units: backlogUnits, leftUnits: backlogUnits };

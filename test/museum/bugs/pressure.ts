@@ -20,7 +20,11 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     title: 'The leader appends more than its links can carry before the deadline',
     source: 'release 0.5.0',
     edits: [
-      { file: 'store/replica/write-admission.ts', find: 'this.#backlogUnits < IDLE_UNITS + this.#recentUnits', replace: 'true' },
+      {
+        file: 'store/replica/write-admission.ts',
+        find: 'this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) < IDLE_UNITS + this.#recentUnits',
+        replace: 'true',
+      },
     ],
     caught: { by: 'simulation', breaks: /^a leader refuses what it cannot commit/, distant: true },
   },

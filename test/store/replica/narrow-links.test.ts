@@ -10,6 +10,7 @@ import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 
 interface World {
   readonly kv: ClusterClient;
+  readonly connect: () => ClusterClient;
   readonly cluster: SimCluster;
   readonly leader: SimNode;
   readonly followers: readonly SimNode[];
@@ -36,7 +37,9 @@ async function onLinks(bytesPerMs: number | null, test: (world: World) => Promis
     if (error instanceof RpcError) errors.push(error.kind);
     throw error;
   };
-  const kv = machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError));
+  const connect = () =>
+    machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError));
+  const kv = connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
   let hasEnded = false;
   cluster.start();
@@ -44,7 +47,7 @@ async function onLinks(bytesPerMs: number | null, test: (world: World) => Promis
     await pause(200);
     errors.length = 0;
     const leader = cluster.leader() ?? expect.fail('there is no leader');
-    await test({ kv, cluster, leader, followers: cluster.voters.filter((node) => node !== leader), pause, errors });
+    await test({ kv, connect, cluster, leader, followers: cluster.voters.filter((node) => node !== leader), pause, errors });
   });
   void Promise.allSettled([ended]).then(() => {
     hasEnded = true;
@@ -140,6 +143,50 @@ it('keeps narrow links busy under three times their load, and refuses most of th
     // At the end, the idle leader admits retries whose time is nearly over.
     expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
     expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
+  }));
+
+/** Keeps `inFlight` puts of 100 ms each on their way. Returns a function that counts the completed ones. */
+function keepWriting(kv: ClusterClient, name: string, inFlight: number): () => number {
+  let count = 0;
+  const write = async (key: string): Promise<void> => {
+    for (;;) {
+      await kv.put(key, valueFor(100), { deadlineMs: 60_000 });
+      count += 1;
+    }
+  };
+  for (let writer = 0; writer < inFlight; writer += 1) write(`${name}${writer}`).catch(() => {});
+  return () => count;
+}
+
+describe('beside a client that fills the links and has a long deadline', () => {
+  it('new clients get their writes through', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
+      keepWriting(kv, 'bulk', 100);
+      await pause(3_000);
+      for (const transferMs of [0, 0, 100, 500]) {
+        const other = connect();
+        await other.put('other', valueFor(transferMs));
+        expect((await other.get('other')).kv?.value).toHaveLength(transferMs * BYTES_PER_MS);
+      }
+    }));
+
+  it('a client with fewer writes in flight gets the same share', () =>
+    onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
+      const [many, few] = [keepWriting(kv, 'many', 100), keepWriting(connect(), 'few', 30)];
+      // The first client has a head start, since its session is open.
+      await pause(8_000);
+      const [manyBefore, fewBefore] = [many(), few()];
+      await pause(22_000);
+      expect(few() - fewBefore).toBeGreaterThan(0.85 * (many() - manyBefore));
+      expect(few() + many()).toBeGreaterThan(250);
+    }));
+});
+
+it('reports an overload as such if it keeps a client from opening its session', () =>
+  onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
+    kv.put('large', valueFor(8_000), { deadlineMs: 20_000 }).catch(() => {});
+    await pause(100);
+    await expect(connect().put('small', '', { deadlineMs: 4_500 })).rejects.toMatchObject({ kind: 'OVERLOADED' });
   }));
 
 it('refuses nothing of a burst on fast links, although the disks are slow', () =>

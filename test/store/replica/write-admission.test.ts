@@ -46,3 +46,11 @@ it('admits any write while the backlog is empty', () => {
 it('allows a larger backlog on faster links', () => {
   expect([[], [5_000], [2]].map((transfersMs) => after(transfersMs).admission.hasRoom)).toEqual([false, false, true]);
 });
+
+it('has a small reserve on congested links, which is filled again when the backlog has room', () => {
+  expect(after([1_000]).admission.takeFromReserve(1)).toBe(false);
+  const { admission, now } = after([2_000, 2_000]);
+  expect([3_000, 3_000, 1_000].map((units) => admission.takeFromReserve(units))).toEqual([true, false, true]);
+  admission.update(now + 2_000, 0);
+  expect(admission.takeFromReserve(3_000)).toBe(true);
+});
