@@ -14,7 +14,8 @@ export class FairOrder {
   #time = 0;
   /** When the appended writes of a client end, for those clients that are ahead of their share. */
   readonly #ends = new Map<Write['client'], number>();
-  #clientCount = 1;
+  /** One share is left for a new client, which therefore goes before a client that has just written. */
+  #shareCount = 1;
   readonly #writeCounts = new Map<Write['client'], number>();
 
   sort<T extends Write>(writes: readonly T[]): readonly T[] {
@@ -31,7 +32,7 @@ export class FairOrder {
       this.#writeCounts.set(write.client, (this.#writeCounts.get(write.client) ?? 0) + 1);
       timed.push({ write, start });
     }
-    this.#clientCount = Math.max(1, ends.size);
+    this.#shareCount = ends.size + 1;
     return timed.sort((one, other) => one.start - other.start).map(({ write }) => write);
   }
 
@@ -44,6 +45,6 @@ export class FairOrder {
   appended(client: Write['client'], units: number): void {
     const start = Math.max(this.#time, this.#ends.get(client) ?? 0);
     this.#ends.set(client, start + units);
-    this.#time = Math.max(start, this.#time + units / this.#clientCount);
+    this.#time = Math.max(start, this.#time + units / this.#shareCount);
   }
 }
