@@ -7,7 +7,6 @@ import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../replica/ports.ts';
-import { ClosableDisk } from '../../storage/closable-disk.ts';
 import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
@@ -16,6 +15,7 @@ import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts
 import { NodeFaultInjector } from '../faults/fault-injector.ts';
 import type { ClaimedFolder, NodeHost } from '../host.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../log/node-log.ts';
+import { ClosableDisk } from './closable-disk.ts';
 import { beginRun, DISK_FILE, type OwnDisk, PEER_DISKS_FILE } from './disk-files.ts';
 import { FEATURES_FILE } from './features-file.ts';
 import { LatestFile } from './latest-file.ts';

@@ -5,8 +5,8 @@
  * Closing has the effect that the end of the process would have: no further operation starts or calls back. Everything that
  * writes to a node's folder is prepared for that.
  */
-import type { ErrorFirstCallback } from '../replica/ports.ts';
-import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
+import type { ErrorFirstCallback } from '../../replica/ports.ts';
+import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../storage/disk.ts';
 
 export class ClosableDisk implements Disk {
   readonly #inner: Disk;
