@@ -297,6 +297,7 @@ export class PeerSide {
       onDivergence: (divergence) => this.reporter.onDivergence(divergence),
       onChange: this.#callbacks.onChange,
       onEvent: (event) => {
+        if (event.type === 'role' && event.leader !== null) this.membership.noteLeader();
         this.#callbacks.onEvent(event);
         this.reporter.onEvent(event);
         if (event.type === 'role' && event.role === 'leader') this.reportServing();

@@ -74,6 +74,10 @@ export class MembersFileWriter {
     this.#text = known === null ? '' : formatMembersFile(known);
   }
 
+  get exists(): boolean {
+    return this.#text !== '';
+  }
+
   get written(): Promise<unknown> {
     return this.#file.written;
   }

@@ -16,6 +16,8 @@ export class PeerMembership {
   readonly #config: LoadedNodeConfig['config'];
   readonly #peers: PeerTransport;
   readonly #file: MembersFileWriter | null;
+  #committed: Members | null = null;
+  #hasHadLeader = false;
 
   constructor(
     host: NodeHost,
@@ -46,6 +48,17 @@ export class PeerMembership {
     this.#peers.replaceMembers(members);
     server?.replaceMembers(options.members, options.hostNames);
     // The next start takes the file for the truth, so it must not hold a change that may be undone.
-    if (isCommitted) this.#file?.update(members);
+    if (isCommitted) this.#committed = members;
+    this.#save();
+  }
+
+  noteLeader(): void {
+    this.#hasHadLeader = true;
+    this.#save();
+  }
+
+  /** Until the node has a leader, its data may be an old copy or a rehearsal's, whose members must not outlive a refill. */
+  #save(): void {
+    if (this.#committed !== null && (this.#hasHadLeader || this.#file?.exists === false)) this.#file?.update(this.#committed);
   }
 }
