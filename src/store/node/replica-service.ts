@@ -26,6 +26,7 @@ import { describeHalt } from '../replica/halt.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
+import type { WriteOrigin } from '../replica/options.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pending-replies.ts';
 import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
@@ -136,14 +137,14 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     this.#faults = faults;
   }
 
-  propose(command: KvCommand, deadlineMs: number, batch?: symbol): Promise<AppliedCommandReply> {
+  propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply> {
     return (
-      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs, batch)) ??
-      this.#propose(command, deadlineMs, batch)
+      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs, origin)) ??
+      this.#propose(command, deadlineMs, origin)
     );
   }
 
-  #propose(command: KvCommand, deadlineMs: number, batch: symbol | undefined): Promise<AppliedCommandReply> {
+  #propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply> {
     return new Promise((resolve, reject) => {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
@@ -152,7 +153,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
           reject(new RpcError(outcome.error, defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs })));
         else reject(this.#refusal(outcome.error));
       };
-      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal, batch);
+      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal, origin);
     });
   }
 

@@ -74,6 +74,14 @@ export interface ProposalAdmissionTraits {
   readonly textForm?: { readonly data: string; readonly feature: Feature } | null;
   /** The command's place in its session. Default: none. */
   readonly request?: SessionRequestId | null;
-  /** Whether it opens a session or expires leases. It then does not wait for other writes without a session. Default: false. */
-  readonly isHousekeeping?: boolean;
+  /** Whether it opens a session. It then does not wait for the other writes of its connection. Default: false. */
+  readonly opensSession?: boolean;
+}
+
+/** How a client's write has reached this node. */
+export interface WriteOrigin {
+  /** Writes without a session take turns by their connection. Only its identity is used. */
+  readonly connection?: object;
+  /** Consecutive writes of one session with the same symbol share a log entry, if the cluster allows it. */
+  readonly batch?: symbol;
 }

@@ -38,8 +38,8 @@ interface GrantedRead extends WaitingRead {
 export interface QueuedProposal {
   readonly data: string;
   readonly request: SessionRequestId | null;
-  /** Whose share of the links the write uses. A number is a session. */
-  readonly client: number | 'housekeeping' | 'without a session';
+  /** Whose share of the links the write uses: that of a session, of a connection, or of new sessions and expiries. */
+  readonly client: number | object | 'housekeeping';
   readonly deadline: Millis;
   /** The write waits until then for room in the backlog. Its refusal must reach the caller before the deadline. */
   readonly appendBy: Millis;

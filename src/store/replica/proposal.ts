@@ -30,12 +30,11 @@ export function toProposal(command: KvCommand): Proposal {
   const request = command.type === 'open-session' ? null : command.request;
   const sequence = request?.sequence ?? 0;
   const textForm = hasBinaryKeys(data) ? textFormOf(command, sequence) : null;
-  const isHousekeeping = command.type === 'open-session';
   return {
     data,
     request,
     textForm,
-    isHousekeeping,
+    opensSession: command.type === 'open-session',
     growsStore: growsStore(command),
     feature: newestFeatureOf(command, data, sequence),
   };

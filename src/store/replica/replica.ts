@@ -37,7 +37,7 @@ import type { Halt } from './halt.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
 import { findNotServing, type NotServing } from './not-serving.ts';
-import type { ProposalAdmissionTraits, ReplicaOptions } from './options.ts';
+import type { ProposalAdmissionTraits, ReplicaOptions, WriteOrigin } from './options.ts';
 import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
@@ -312,16 +312,13 @@ export class Replica {
     this.#accept({ type: 'campaign' });
   }
 
-  /**
-   * Replicates a client's encoded command. `done` is called exactly once, at the latest shortly after `deadline`. Consecutive
-   * writes with the same `batch` symbol may share a log entry.
-   */
+  /** Replicates a client's encoded command. `done` is called exactly once, at the latest shortly after `deadline`. */
   propose(
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, feature = null, request = null, textForm = null, isHousekeeping = false }: ProposalAdmissionTraits = {},
-    batch?: symbol,
+    { growsStore = true, feature = null, request = null, textForm = null, opensSession = false }: ProposalAdmissionTraits = {},
+    { batch, connection }: WriteOrigin = {},
   ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
     if (refusal !== null) {
@@ -336,7 +333,7 @@ export class Replica {
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
     // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
     const mayShareEntry = batch !== undefined && !this.fullDisk.refuses(true);
-    const client = request?.session ?? (isHousekeeping ? 'housekeeping' : 'without a session');
+    const client = request?.session ?? (opensSession ? undefined : connection) ?? 'housekeeping';
     this.#calls.proposals.push({
       data,
       deadline,
@@ -549,7 +546,7 @@ export class Replica {
       done(ok);
       this.#turns.schedule();
     };
-    this.propose(command, deadline, answered, { growsStore: false, isHousekeeping: true, feature: TRANSACTIONS_RAFT_FEATURE });
+    this.propose(command, deadline, answered, { growsStore: false, feature: TRANSACTIONS_RAFT_FEATURE });
   }
 
   #armExpiry(): void {

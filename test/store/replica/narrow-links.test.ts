@@ -3,14 +3,14 @@ import { sleep } from '../../../src/base/clock.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import type { ClusterClient } from '../../../src/client/cluster-client.ts';
+import type { ClientOptions, ClusterClient } from '../../../src/client/cluster-client.ts';
 import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
 import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 
 interface World {
   readonly kv: ClusterClient;
-  readonly connect: () => ClusterClient;
+  readonly connect: (options?: Partial<ClientOptions>) => ClusterClient;
   readonly cluster: SimCluster;
   readonly leader: SimNode;
   readonly followers: readonly SimNode[];
@@ -37,8 +37,8 @@ async function onLinks(bytesPerMs: number | null, test: (world: World) => Promis
     if (error instanceof RpcError) errors.push(error.kind);
     throw error;
   };
-  const connect = () =>
-    machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError));
+  const connect: World['connect'] = (options) =>
+    machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError), options);
   const kv = connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
   let hasEnded = false;
@@ -159,16 +159,20 @@ function keepWriting(kv: ClusterClient, name: string, inFlight: number): () => n
 }
 
 describe('beside a client that fills the links and has a long deadline', () => {
-  it('new clients get their writes through', () =>
-    onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
-      keepWriting(kv, 'bulk', 100);
+  it.each([
+    ['with sessions', {}],
+    ['without sessions', { opensNoSession: true }],
+  ])('new clients get their writes through, %s', (_, options) =>
+    onLinks(BYTES_PER_MS, async ({ connect, pause }) => {
+      keepWriting(connect(options), 'bulk', 100);
       await pause(3_000);
       for (const transferMs of [0, 0, 100, 500]) {
-        const other = connect();
+        const other = connect(options);
         await other.put('other', valueFor(transferMs));
         expect((await other.get('other')).kv?.value).toHaveLength(transferMs * BYTES_PER_MS);
       }
-    }));
+    }),
+  );
 
   it('a client with fewer writes in flight gets the same share', () =>
     onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {

@@ -15,27 +15,34 @@ type WriteResponse = BatchResult['responses'][number];
 type Proposer = Pick<NodeKvService, 'propose'>;
 
 export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRouter, 'run'>) {
-  return async (params: BatchParams, { link }: RpcSocket): Promise<BatchResult> => {
+  return async (params: BatchParams, connection: RpcSocket): Promise<BatchResult> => {
+    const { link } = connection;
     // The fault selects single writes, but the response to a batch can only be lost as a whole.
     if (link?.mayLoseReplies) {
       throw new RpcError('METHOD_NOT_FOUND', { detail: 'kv.batch is off during lose-reply: send the writes one by one.' });
     }
-    const result = (await router.run('kv.batch', params, 'write', (ms) => runBatch(service, params, ms))) as BatchResult;
+    const runHere = (deadlineMs: number): Promise<BatchResult> => runBatch(service, params, deadlineMs, connection);
+    const result = (await router.run('kv.batch', params, 'write', runHere)) as BatchResult;
     if (link) link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
     return result;
   };
 }
 
 /** Rejects if no write was proposed for lack of a leader, so that the router can forward the batch. */
-async function runBatch(service: Proposer, { writes }: BatchParams, deadlineMs: number): Promise<BatchResult> {
-  const batch = Symbol('batch');
+async function runBatch(
+  service: Proposer,
+  { writes }: BatchParams,
+  deadlineMs: number,
+  connection: RpcSocket,
+): Promise<BatchResult> {
+  const origin = { connection, batch: Symbol('batch') };
   const refusals: RpcError[] = [];
   let validCount = 0;
   const run = async (write: BatchParams['writes'][number]): Promise<WriteResponse> => {
     try {
       const command = toCommand(write);
       validCount += 1;
-      const { reply, at } = await service.propose(command, deadlineMs, batch);
+      const { reply, at } = await service.propose(command, deadlineMs, origin);
       return { result: command.type === 'delete' ? encodeDeleteReply(reply) : encodePutReply(command, reply, at) };
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;

@@ -93,7 +93,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     // Any member may lead, also one that does not serve that API itself.
     'etcd.call': async (params, connection) => {
       etcdCalls ??= import('../etcd-api/leader-calls.ts');
-      const result = await (await etcdCalls).answerForwardedCall(options.service, params);
+      const result = await (await etcdCalls).answerForwardedCall(options.service, params, { connection });
       return result.response.length > MAX_UNPACED_UNITS ? pace(connection, () => result) : result;
     },
     ...createViewHandlers(options.self, options.service, pace),
@@ -204,11 +204,11 @@ type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 
 function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Methods, KvWriteMethodName> {
   return {
-    'kv.put': (params) => {
+    'kv.put': (params, connection) => {
       const command = toPutCommand(params);
-      return calls.write('kv.put', params, command, (reply, at) => encodePutReply(command, reply, at));
+      return calls.write('kv.put', params, command, connection, (reply, at) => encodePutReply(command, reply, at));
     },
-    'kv.delete': (params) => calls.write('kv.delete', params, toDeleteCommand(params), encodeDeleteReply),
+    'kv.delete': (params, connection) => calls.write('kv.delete', params, toDeleteCommand(params), connection, encodeDeleteReply),
     'kv.cas': (params, connection) => {
       const { key, expect, value } = params;
       return calls.writePaced(
@@ -219,8 +219,10 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Meth
         encodeSwap,
       );
     },
-    'session.open': (params, { callerName }) =>
-      calls.write('session.open', params, { type: 'open-session' }, (reply) => nameSession(service, reply, callerName)),
+    'session.open': (params, connection) =>
+      calls.write('session.open', params, { type: 'open-session' }, connection, (reply) =>
+        nameSession(service, reply, connection.callerName),
+      ),
   };
 }
 

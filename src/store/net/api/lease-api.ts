@@ -25,7 +25,7 @@ export function createLeaseRpcHandlers(
   pace: PaceRead,
 ): LeaseMethods {
   return {
-    'lease.grant': async (params, { link }) => {
+    'lease.grant': async (params, connection) => {
       const granted = await calls.write(
         'lease.grant',
         params,
@@ -35,20 +35,22 @@ export function createLeaseRpcHandlers(
           ...(params.alias !== undefined && { alias: params.alias }),
           request: extractSessionRequestId(params),
         },
+        connection,
         (reply) => {
           const { lease, ttlMs } = expectStoreReplyType(reply, 'lease');
           const alias = service.peek().leaseIds.all.get(lease)?.alias;
           return { lease, ttlMs: asMillis(ttlMs), ...(alias !== undefined && { alias }) };
         },
       );
-      link?.noteLease(String(granted.lease));
+      connection.link?.noteLease(String(granted.lease));
       return granted;
     },
-    'lease.revoke': (params) =>
+    'lease.revoke': (params, connection) =>
       calls.write(
         'lease.revoke',
         params,
         { type: 'revoke-lease', lease: params.lease, request: extractSessionRequestId(params) },
+        connection,
         (reply) => {
           const { deleted, revision, revoked } = expectStoreReplyType(reply, 'revoked');
           return { revoked, deleted, revision };

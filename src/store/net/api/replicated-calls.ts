@@ -44,10 +44,11 @@ export class ReplicatedCalls {
     method: M,
     params: RpcMethodParams<M>,
     command: KvCommand,
+    connection: object,
     answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
     const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
-      const { reply, at } = await this.#service.propose(command, deadlineMs);
+      const { reply, at } = await this.#service.propose(command, deadlineMs, { connection });
       return answer(reply, at);
     });
     return (needsTransactionFeature(command) ? this.#mapOlderLeaderError(method, answered) : answered) as Promise<
@@ -64,7 +65,7 @@ export class ReplicatedCalls {
     encode: (reply: KvCommandReply) => RpcMethodResult<M>,
   ): Promise<RpcMethodResult<M>> {
     let isLocal = false;
-    const result = await this.write(method, params, command, (reply) => {
+    const result = await this.write(method, params, command, connection, (reply) => {
       isLocal = true;
       return estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS ? this.#pace(connection, () => encode(reply)) : encode(reply);
     });

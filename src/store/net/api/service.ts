@@ -1,4 +1,5 @@
 /** The interface between the network layer and the node behind it. All failures are RpcErrors. */
+
 import type { LogIndex, Millis, NodeId, Term } from '../../../base/brand.ts';
 import type { RpcError } from '../../../base/errors.ts';
 import type { ActiveFaultRules } from '../../fault/plan.ts';
@@ -9,6 +10,7 @@ import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { LogEntryId, MembershipConfiguration } from '../../raft/stored-state.ts';
 import type { LeaseRenewalResult } from '../../replica/lease-keeper.ts';
+import type { WriteOrigin } from '../../replica/options.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../replica/status.ts';
 
@@ -64,10 +66,9 @@ export type ReadableStore = Replica['machine'];
 export interface NodeKvService {
   /**
    * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER (definite) if this node does not
-   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`. Consecutive commands of one session with
-   * the same `batch` share a log entry if the cluster allows it.
+   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`.
    */
-  propose(command: KvCommand, deadlineMs: number, batch?: symbol): Promise<AppliedCommandReply>;
+  propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply>;
   /**
    * Resolves when this node may answer a linearizable read from its own state. Only a leader may, or with the `path` `here`
    * also a follower, which first asks the leader for an index. Rejects with NOT_LEADER or NO_QUORUM, both definite.

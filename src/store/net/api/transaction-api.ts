@@ -35,11 +35,12 @@ export function createTransactionHandlers(
         return pace(connection, () => encodeTransactionReply(service.store().readTransaction(command)));
       });
     },
-    'kv.compact': (params: RpcMethodParams<'kv.compact'>): Promise<RpcMethodResult<'kv.compact'>> =>
+    'kv.compact': (params: RpcMethodParams<'kv.compact'>, connection: RpcSocket): Promise<RpcMethodResult<'kv.compact'>> =>
       calls.write(
         'kv.compact',
         params,
         { type: 'compact', revision: asRevision(params.revision), request: extractSessionRequestId(params) },
+        connection,
         (reply) => {
           const { compactedBelow, revision } = expectStoreReplyType(reply, 'compacted');
           return { compactedBelow, revision };

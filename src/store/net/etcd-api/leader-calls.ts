@@ -2,6 +2,7 @@
  * The methods that only the leader can answer. Each checks its request, which any node can do, and returns the rest of the work.
  * That rejects with NOT_LEADER on another node, which then forwards the request as `etcd.call`.
  */
+
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -11,6 +12,7 @@ import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
 import { allOperations, type KvCommand, type KvCommandReply } from '../../kv/commands.ts';
 import { smallestKeyAfter, sortKeys } from '../../kv/key-order.ts';
+import type { WriteOrigin } from '../../replica/options.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { EtcdError, etcdError, ownError, refusalError } from './errors.ts';
@@ -19,7 +21,7 @@ import { leaseIdOf, txnResponseOf } from './responses.ts';
 
 export type LeaderMethod = RpcMethodParams<'etcd.call'>['method'];
 type Service = Pick<NodeKvService, 'propose' | 'read' | 'peek' | 'keepAlive' | 'lease' | 'leases'>;
-type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number) => Promise<Init<ResponseOf<M>>>;
+type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number, origin: WriteOrigin) => Promise<Init<ResponseOf<M>>>;
 
 const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => Work<M> } = {
   Txn: transact,
@@ -27,33 +29,33 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     const work = single({ request_put: request }, (op) => op.response_put);
     if (!request.ignore_value || request.lease === 0) return work;
     // Outside of a transaction, etcd reports a missing lease before a missing key.
-    return (service, deadlineMs) =>
-      work(service, deadlineMs).catch((error) => {
+    return (service, deadlineMs, origin) =>
+      work(service, deadlineMs, origin).catch((error) => {
         const hasNoLease = error instanceof EtcdError && service.peek().leaseIds.find(String(request.lease)) === null;
         throw hasNoLease ? etcdError('lease-not-found') : error;
       });
   },
   DeleteRange: (request) => single({ request_delete_range: request }, (op) => op.response_delete_range),
-  Compact: (request) => async (service, deadlineMs) => {
+  Compact: (request) => async (service, deadlineMs, origin) => {
     const command = { type: 'compact', revision: asRevision(clamp(request.revision)), request: null } as const;
-    await propose(service, command, deadlineMs);
+    await propose(service, command, deadlineMs, origin);
     return { header: headerOf(service) };
   },
   LeaseGrant: ({ ID, TTL }) => {
     const ttlMs = Math.max(LIMITS.minLeaseTtlMs, Number(TTL) * 1_000);
     if (ttlMs > LIMITS.maxLeaseTtlMs) throw etcdError('ttlTooLarge');
-    return async (service, deadlineMs) => {
+    return async (service, deadlineMs, origin) => {
       const command = { type: 'grant-lease', ttlMs, ...(ID !== 0 && { alias: String(ID) }), request: null } as const;
-      const reply = await propose(service, command, deadlineMs);
+      const reply = await propose(service, command, deadlineMs, origin);
       const id = ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.peek().leaseIds) : ID;
       return { header: headerOf(service), ID: id, TTL: ttlMs / 1_000 };
     };
   },
   LeaseRevoke:
     ({ ID }) =>
-    async (service, deadlineMs) => {
+    async (service, deadlineMs, origin) => {
       const revoked = await withLease(service, ID, deadlineMs, async (lease) => {
-        const reply = await propose(service, { type: 'revoke-lease', lease, request: null }, deadlineMs);
+        const reply = await propose(service, { type: 'revoke-lease', lease, request: null }, deadlineMs, origin);
         return reply.type === 'revoked' && reply.revoked ? reply : null;
       });
       if (revoked === null) throw etcdError('lease-not-found');
@@ -91,6 +93,7 @@ export function prepareLeaderCall<M extends LeaderMethod>(method: M, request: Re
 export async function answerForwardedCall(
   service: Service,
   { method, request, deadlineMs = LIMITS.requestDeadlineMs }: RpcMethodParams<'etcd.call'>,
+  origin: WriteOrigin,
 ): Promise<RpcMethodResult<'etcd.call'>> {
   const { requestDeserialize, responseSerialize } = grpcMethod(method);
   let decoded: RequestOf<LeaderMethod>;
@@ -102,7 +105,7 @@ export async function answerForwardedCall(
   try {
     return {
       code: 0,
-      response: responseSerialize(await prepareLeaderCall(method, decoded)(service, deadlineMs)).toString('base64'),
+      response: responseSerialize(await prepareLeaderCall(method, decoded)(service, deadlineMs, origin)).toString('base64'),
     };
   } catch (error) {
     if (error instanceof EtcdError) return { code: error.code, response: error.message };
@@ -112,8 +115,8 @@ export async function answerForwardedCall(
 
 function transact(request: TxnRequest): Work<'Txn'> {
   const command = commandOf(request);
-  return async (service, deadlineMs) => {
-    const reply = await propose(service, command, deadlineMs);
+  return async (service, deadlineMs, origin) => {
+    const reply = await propose(service, command, deadlineMs, origin);
     const { leaseIds } = service.peek();
     if (reply.type === 'transaction') return txnResponseOf(request, reply, leaseIds);
     if (reply.type !== 'put') throw new RpcError('INTERNAL');
@@ -123,15 +126,16 @@ function transact(request: TxnRequest): Work<'Txn'> {
 
 function single<Response>(op: RequestOp, pick: (op: Init<ResponseOp>) => Response | undefined) {
   const work = transact({ compare: [], success: [op], failure: [] });
-  return async (service: Service, deadlineMs: number) => pick((await work(service, deadlineMs)).responses?.[0] ?? {}) ?? {};
+  return async (service: Service, deadlineMs: number, origin: WriteOrigin) =>
+    pick((await work(service, deadlineMs, origin)).responses?.[0] ?? {}) ?? {};
 }
 
-async function propose(service: Service, command: KvCommand, deadlineMs: number): Promise<KvCommandReply> {
-  const { reply } = await service.propose(command, deadlineMs);
+async function propose(service: Service, command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<KvCommandReply> {
+  const { reply } = await service.propose(command, deadlineMs, origin);
   if (reply.type !== 'refused') return reply;
   const unbounded = reply.reason === 'too-many-changes' ? asUnbounded(command) : null;
   if (unbounded === null) throw refusalError(reply.reason);
-  return propose(service, unbounded, deadlineMs);
+  return propose(service, unbounded, deadlineMs, origin);
 }
 
 /** Older releases cannot read this form, so a delete takes it only after it was refused for its size. Null for other commands. */

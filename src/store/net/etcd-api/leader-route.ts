@@ -47,12 +47,8 @@ export class LeaderRoute {
   /** etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that revision. */
   begin(): Promise<unknown> | null {
     if (this.#service.changes().newest > 0) return null;
-    this.#firstRevision ??= this.#route(
-      'Txn',
-      NO_WRITE,
-      'write',
-      LIMITS.requestDeadlineMs,
-      prepareLeaderCall('Txn', NO_WRITE),
+    this.#firstRevision ??= this.#route('Txn', NO_WRITE, 'write', LIMITS.requestDeadlineMs, (leftMs) =>
+      prepareLeaderCall('Txn', NO_WRITE)(this.#service, leftMs, {}),
     ).finally(() => {
       this.#firstRevision = null;
     });
@@ -74,8 +70,9 @@ export class LeaderRoute {
 
   async call<M extends LeaderMethod>(method: M, request: RequestOf<M>, effect: 'read' | 'write', call: Call): Promise<Response> {
     const work = prepareLeaderCall(method, request);
+    const runHere = (leftMs: number): Promise<Response> => work(this.#service, leftMs, { connection: call.connection });
     await this.begin();
-    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, work));
+    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, runHere));
   }
 
   /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
@@ -100,12 +97,12 @@ export class LeaderRoute {
     request: RequestOf<M>,
     effect: 'read' | 'write',
     deadlineMs: number,
-    work: (service: NodeKvService, deadlineMs: number) => Promise<Response>,
+    runHere: (deadlineMs: number) => Promise<Response>,
   ): Promise<Response> {
     let local: Response | null = null;
     const params = { method, request, deadlineMs, forward: true };
     const result = await this.#router.run('etcd.call', params, effect, async (leftMs) => {
-      local = await work(this.#service, leftMs);
+      local = await runHere(leftMs);
     });
     if (local !== null) return local;
     const { code, response } = parseRpcResult('etcd.call', result);
