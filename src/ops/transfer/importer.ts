@@ -9,6 +9,7 @@ import type { RouteOptions } from '../../client/call.ts';
 import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place } from './formats/items.ts';
+import { ImportPace } from './import-pace.ts';
 
 export interface KeyValueImportOptions {
   readonly inFlight: number;
@@ -20,9 +21,6 @@ export interface KeyValueImportOptions {
   /** A key written by the interrupted import that is being resumed. It shows that the cluster is still the same. */
   readonly witness?: VerificationKey | null;
 }
-
-/** Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond their deadline. */
-const MAX_IN_FLIGHT_UNITS = 8 * 1_024 * 1_024;
 
 /** Enough to keep the nodes busy while their disks sync. More would only delay other clients. */
 export const MAX_TRANSACTIONS_IN_FLIGHT = 8;
@@ -48,6 +46,7 @@ export class Importer {
   #head = 0;
   readonly #groupSize: number;
   readonly #maxInFlight: number;
+  readonly #pace: ImportPace;
   /** The records that have not been sent yet. */
   #group: Group | null = null;
   /** The keys in flight: two writes of one key must not overtake each other. */
@@ -69,6 +68,7 @@ export class Importer {
     this.#options = options;
     this.#groupSize = options.transactions ? LIMITS.transactionOperations : 1;
     this.#maxInFlight = options.transactions ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT) : options.inFlight;
+    this.#pace = new ImportPace(kv.runtime.clock.now());
     this.#position = options.start ?? IMPORT_START_POSITION;
     this.#witness = options.witness ?? null;
   }
@@ -111,7 +111,7 @@ export class Importer {
 
   /** Waits first for a pending write of the same key. The record is sent when its group is full. */
   async put(item: ImportRecord & Place): Promise<void> {
-    if (this.#group !== null && !fits(item, this.#group)) await this.flush();
+    if (this.#group !== null && !fits(item, this.#group, this.#pace.transactionUnits)) await this.flush();
     while (this.#busyKeys.has(item.key)) await this.#waitForSlot();
     if (this.stopped) return;
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
@@ -127,7 +127,7 @@ export class Importer {
     const group = this.#group;
     if (group === null) return;
     this.#group = null;
-    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= MAX_IN_FLIGHT_UNITS) await this.#waitForSlot();
+    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= this.#pace.windowUnits) await this.#waitForSlot();
     if (!this.stopped) void this.#write(group);
   }
 
@@ -154,6 +154,7 @@ export class Importer {
         slot.done = true;
       }
       this.#imported += records.size;
+      this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
       this.#advance();
     } catch (error) {
       if (this.#failure === null) this.#isCancelled = this.#options.signal.aborted;
@@ -216,6 +217,6 @@ export class Importer {
 
 const unitsOf = ({ key, value }: ImportRecord): number => key.length + value.length;
 
-function fits(record: ImportRecord, { first, records, units }: Group): boolean {
-  return !records.has(record.key) && record.lease?.id === first.lease?.id && units + unitsOf(record) <= LIMITS.batchUnits;
+function fits(record: ImportRecord, { first, records, units }: Group, maxUnits: number): boolean {
+  return !records.has(record.key) && record.lease?.id === first.lease?.id && units + unitsOf(record) <= maxUnits;
 }

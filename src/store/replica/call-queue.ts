@@ -220,11 +220,11 @@ export class CallQueue {
     const admission = this.#admission;
     if (admission === null) return true;
     const { appendBy, data, deadline, done } = call;
-    const isTooLate = admission.isTooLate(now, deadline, this.#entryUnits + data.length, this.#heldUnits);
-    if (!isTooLate && this.#heldUnits === 0) {
-      if (admission.hasRoomAfter(this.#entryUnits)) return true;
-      if (this.#fairOrder?.hasOneWrite(call.client) && admission.takeFromReserve(data.length)) return true;
-    }
+    const units = this.#entryUnits + data.length;
+    const isTooLate = admission.isTooLate(now, deadline, units, this.#heldUnits);
+    if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits)) return true;
+    const mayOvertake = call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
+    if (mayOvertake && !admission.isTooLate(now, deadline, units, 0) && admission.takeFromReserve(data.length)) return true;
     if (isTooLate || now >= appendBy)
       done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: CONGESTED_RETRY_MS });
     else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done({ ok: false, error: 'OVERLOADED' });

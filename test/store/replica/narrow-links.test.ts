@@ -7,6 +7,8 @@ import type { ClientOptions, ClusterClient } from '../../../src/client/cluster-c
 import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
 import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
+import { IMPORT_START_POSITION } from '../../../src/ops/transfer/checkpoint.ts';
+import { Importer } from '../../../src/ops/transfer/importer.ts';
 
 interface World {
   readonly kv: ClusterClient;
@@ -185,6 +187,41 @@ describe('beside a client that fills the links and has a long deadline', () => {
       expect(few() + many()).toBeGreaterThan(250);
     }));
 });
+
+// Two followers share an uplink of 1 Mbit/s. A new client needs two writes within its deadline, since it opens a session first.
+it.each([
+  { transactions: false, valueBytes: 1_000 },
+  { transactions: false, valueBytes: 10_000 },
+  { transactions: true, valueBytes: 1_000 },
+  { transactions: true, valueBytes: 10_000 },
+])('serves new clients from the start of an import: %o', ({ transactions, valueBytes }) =>
+  onLinks(BYTES_PER_MS / 2, async ({ kv, cluster, connect, pause }) => {
+    const { signal } = new AbortController();
+    const importer = new Importer(kv, { inFlight: 256, deadlineMs: 60_000, signal, start: IMPORT_START_POSITION, transactions });
+    const feed = async (): Promise<void> => {
+      for (let line = 1; line <= 5_000; line += 1)
+        await importer.put({ type: 'record', key: `k${line}`, value: 'x'.repeat(valueBytes), line, end: 0 });
+    };
+    void feed();
+    const countOther = keepWriting(connect(), 'other', 1);
+    const startedAt = cluster.queue.now;
+    const puts: Promise<string>[] = [];
+    for (let count = 0; count < 30; count += 1) {
+      await pause(700);
+      puts.push(
+        connect()
+          .put('small', '')
+          .then(
+            () => 'ok',
+            ({ kind }: RpcError) => kind,
+          ),
+      );
+    }
+    expect(new Set(await Promise.all(puts))).toEqual(new Set(['ok']));
+    const writtenBytes = importer.imported * valueBytes + countOther() * valueFor(100).length;
+    expect(writtenBytes / (cluster.queue.now - startedAt), 'the links stay busy').toBeGreaterThan((0.75 * BYTES_PER_MS) / 2);
+  }),
+);
 
 it('reports an overload as such if it keeps a client from opening its session', () =>
   onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
