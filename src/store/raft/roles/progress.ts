@@ -194,7 +194,8 @@ export class Progress {
       this.#snapshotTransfer.sent = this.#snapshotTransfer.acknowledged;
       return;
     }
-    this.becomeProbe();
+    // A peer that has not answered in this term has the match index 0, and would be sent the whole log or a snapshot from there.
+    if (this.#state === 'replicate') this.becomeProbe();
     this.#isProbeInFlight = true;
   }
 
