@@ -115,6 +115,8 @@ export const LIMITS = {
   busyWrites: 16,
   /** A read first asks just enough followers for a majority. After this time, the leader asks all followers. */
   readPatienceMs: 10,
+  /** A transfer of leadership or the removal of a member waits this much longer for a follower that is still receiving entries. */
+  backlogWaitMs: 3_000,
   appendBytes: 512 * 1_024,
   appendEntries: 1_024,
   /** Maximum number of append messages to one follower that are sent but not yet acknowledged. */

@@ -10,6 +10,7 @@ type LimitName =
   | 'sendDelayMs'
   | 'busyWrites'
   | 'readPatienceMs'
+  | 'backlogWaitMs'
   | 'leaderGoneMaxMs'
   | 'appendBytes'
   | 'appendEntries'

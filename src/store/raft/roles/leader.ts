@@ -252,7 +252,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
-    this.#transfer.sendIfCaughtUp(progress);
+    this.#transfer.onReply(progress);
   }
 
   /** Sends the followers everything that the leader has collected since the last Ready, as one round of messages. */

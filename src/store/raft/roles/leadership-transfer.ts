@@ -1,17 +1,21 @@
 /**
  * Transfers leadership to a chosen member (dissertation §3.10). `RaftLeader` calls `start`, and refuses proposals from then on.
- * After each acknowledgement it calls `sendIfCaughtUp`, which tells the target to campaign once it has the whole log. `tick`
- * aborts a transfer that has not succeeded within one election timeout.
+ * After each acknowledgement it calls `onReply`, which tells the target to campaign once it has the whole log. `tick`
+ * aborts a transfer that has not succeeded within one election timeout. On a narrow link, the target first needs time for the
+ * backlog, so its replies restart that timeout while entries are on their way to it.
  */
+
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { Progress } from './progress.ts';
+import { isFollowerFarBehindCommit } from './send-window.ts';
 
 export class LeadershipTransfer {
   readonly #state: RaftState;
   #target: NodeId | null = null;
   #hasSentTimeoutNow = false;
   #giveUpAt = asMillis(NO_DEADLINE_MS);
+  #startedAt = 0;
   readonly #onSent: () => void;
 
   /** `onSent` is called just before the target of the transfer is told to campaign. */
@@ -35,14 +39,23 @@ export class LeadershipTransfer {
     if (progress === undefined || !membership.isVoter(target) || target === this.#target) return;
     this.abort();
     this.#target = target;
+    this.#startedAt = now;
     this.#giveUpAt = asMillis(now + electionMs);
     this.#emit('started');
-    this.sendIfCaughtUp(progress);
+    this.#sendIfCaughtUp(progress);
+  }
+
+  onReply(progress: Progress): void {
+    if (progress.id !== this.#target) return;
+    const { electionMs, limits, log, now } = this.#state;
+    if (progress.receivedIndex < log.lastIndex && !isFollowerFarBehindCommit(this.#state, progress.matchIndex))
+      this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + limits.backlogWaitMs) + electionMs);
+    this.#sendIfCaughtUp(progress);
   }
 
   /** Tells the transfer target to campaign, if it has all log entries now. */
-  sendIfCaughtUp(progress: Progress): void {
-    if (progress.id !== this.#target || this.#hasSentTimeoutNow || progress.matchIndex < this.#state.log.lastIndex) return;
+  #sendIfCaughtUp(progress: Progress): void {
+    if (this.#hasSentTimeoutNow || progress.matchIndex < this.#state.log.lastIndex) return;
     this.#hasSentTimeoutNow = true;
     this.#emit('sent');
     this.#send();
@@ -56,7 +69,7 @@ export class LeadershipTransfer {
     if (this.#hasSentTimeoutNow) this.#send();
   }
 
-  /** Ends a transfer of leadership that the target has not completed within one election timeout: this node stays leader. */
+  /** Ends a transfer of leadership that the target has not completed in time: this node stays leader. */
   tick(): void {
     if (this.#state.now >= this.#giveUpAt) this.abort();
   }

@@ -31,6 +31,8 @@ export interface MembershipChangerDependencies {
 }
 
 const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
+const LINKS_ARE_FULL =
+  'The remaining voters have not confirmed in time that they are ready, because they are still receiving earlier writes. Try again under less load.';
 
 /** A round in which the leader asks all members whether they respond, before it removes one of them. */
 interface MemberInquiry {
@@ -38,6 +40,8 @@ interface MemberInquiry {
   readonly lastIndex: LogIndex;
   /** Time at which members that have not responded count as unreachable. */
   readonly waitUntil: Millis;
+  /** An inquiry whose change is not repeated by then is out of date. */
+  expiresAt: number;
 }
 
 export class MembershipChanger {
@@ -100,18 +104,28 @@ export class MembershipChanger {
    * if enough have responded.
    */
   #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
-    const { electionMs, log, now } = this.#state;
-    // An earlier round of questions whose member change was not repeated in time is out of date.
-    if (this.#inquiry === null || now > this.#inquiry.waitUntil + electionMs) {
-      this.#inquiry = { round: this.#ports.startRound(), lastIndex: log.lastIndex, waitUntil: asMillis(now + electionMs) };
+    const { electionMs, limits, log, now } = this.#state;
+    if (this.#inquiry === null || now > this.#inquiry.expiresAt) {
+      const waitUntil = asMillis(now + electionMs);
+      this.#inquiry = { round: this.#ports.startRound(), lastIndex: log.lastIndex, waitUntil, expiresAt: 0 };
     }
     const { lastIndex, round, waitUntil } = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
       id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id, lastIndex));
     const refusal = this.#findMissingQuorum(next, isPresent);
-    if (refusal !== null && now < waitUntil) return { reason: 'not-yet' };
+    const isDelayed =
+      refusal !== null && this.#findMissingQuorum(next, (id) => isPresent(id) || this.#isReceivingBacklog(id, round)) === null;
+    this.#inquiry.expiresAt = Math.max(now, waitUntil) + electionMs;
+    if (refusal !== null && now < waitUntil + (isDelayed ? limits.backlogWaitMs : 0)) return { reason: 'not-yet' };
     this.#inquiry = null;
-    return refusal;
+    return isDelayed ? { reason: 'would-stop-writes', detail: LINKS_ARE_FULL } : refusal;
+  }
+
+  /** Whether the member keeps responding, but the read round is still queued after earlier entries. */
+  #isReceivingBacklog(id: NodeId, round: number): boolean {
+    const { electionMs, now } = this.#state;
+    const progress = this.#ports.progressOf(id);
+    return progress !== undefined && progress.readRound < round && now - progress.heardAt < electionMs / 2;
   }
 
   /**

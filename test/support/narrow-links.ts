@@ -1,0 +1,69 @@
+import { expect } from 'vitest';
+import { sleep } from '../../src/base/clock.ts';
+import { RpcError } from '../../src/base/errors.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import type { ClientOptions, ClusterClient } from '../../src/client/cluster-client.ts';
+import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import type { SimNode } from '../../src/lab/sim/machine/node.ts';
+
+interface World {
+  readonly kv: ClusterClient;
+  readonly connect: (options?: Partial<ClientOptions>) => ClusterClient;
+  readonly cluster: SimCluster;
+  readonly leader: SimNode;
+  readonly followers: readonly SimNode[];
+  readonly pause: (ms: number) => Promise<void>;
+  /** The kinds of the errors with which attempts have ended. */
+  readonly errors: readonly string[];
+}
+
+/** 1 Mbit/s. */
+export const BYTES_PER_MS = 125;
+const REGIONS = [0, 1, 2];
+export const valueFor = (transferMs: number): string => 'x'.repeat(transferMs * BYTES_PER_MS);
+export const lastIndexOf = ({ replica }: SimNode): number => replica?.coreStatus().lastIndex ?? 0;
+
+/** Runs `test` in virtual time, on three nodes with round trips of 20 ms. The client's own links are fast. */
+export async function onLinks(bytesPerMs: number | null, test: (world: World) => Promise<void>): Promise<void> {
+  const random = createSeededRandom(1);
+  const distances = { roundTripMs: 20, oneWayMs: REGIONS.map(() => REGIONS.map(() => 10)), regions: REGIONS, bytesPerMs };
+  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
+  const cluster = new SimCluster({ random, ...timing, nodes: 3, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const errors: string[] = [];
+  const noteError = (error: unknown): never => {
+    if (error instanceof RpcError) errors.push(error.kind);
+    throw error;
+  };
+  const connect: World['connect'] = (options) =>
+    machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError), options);
+  const kv = connect();
+  const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
+  let hasEnded = false;
+  cluster.start();
+  const ended = kv.openSession({}).then(async () => {
+    await pause(200);
+    errors.length = 0;
+    const leader = cluster.leader() ?? expect.fail('there is no leader');
+    await test({ kv, connect, cluster, leader, followers: cluster.voters.filter((node) => node !== leader), pause, errors });
+  });
+  void Promise.allSettled([ended]).then(() => {
+    hasEnded = true;
+  });
+  expect(await cluster.queue.advance(60_000, () => hasEnded), 'the test ends').toBe(true);
+  await ended;
+}
+
+/** Keeps `inFlight` puts of 100 ms each on their way. Returns a function that counts the completed ones. */
+export function keepWriting(kv: ClusterClient, name: string, inFlight: number): () => number {
+  let count = 0;
+  const write = async (key: string): Promise<void> => {
+    for (;;) {
+      await kv.put(key, valueFor(100), { deadlineMs: 60_000 });
+      count += 1;
+    }
+  };
+  for (let writer = 0; writer < inFlight; writer += 1) write(`${name}${writer}`).catch(() => {});
+  return () => count;
+}
