@@ -120,6 +120,18 @@ describe('symptoms', () => {
     ]);
   });
 
+  it('do not blame the disks for an entry that has not arrived', () => {
+    const at = (lastIndex: number) => ({ commitIndex: asLogIndex(7), lastIndex: asLogIndex(lastIndex) });
+    const waiting = withNode(fakeClusterStatus(3), 'n1', {}, { ...at(8), commitWaitMs: 2_500 });
+    const diagnose = (lastIndex: number) => examine(withNode(withNode(waiting, 'n2', {}, at(lastIndex)), 'n3', {}, at(7)))[0];
+    expect(JSON.stringify(diagnose(7))).not.toContain('disk');
+    expect(diagnose(7)).toMatchObject({
+      evidence: expect.arrayContaining(['It has not reached n2 and n3 yet.']),
+      fix: expect.stringContaining('bandwidth'),
+    });
+    expect(diagnose(8)?.fix).not.toContain('bandwidth');
+  });
+
   it('tell a new cluster only what it waits for', () => {
     const empty = {
       repairing: true,

@@ -1,5 +1,6 @@
 /** Finds out whether the cluster takes writes. These are symptoms: they count whether or not a cause is known. */
 
+import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -7,7 +8,14 @@ import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
 import { isLocal, mountMissingVolumes, recoverFromLostDisks, startNodes } from './remedies.ts';
-import { electionTimeoutMsOf, findNamedLeader, isReporting, MAX_WAIT_MS, observeConnectivity } from './reports.ts';
+import {
+  electionTimeoutMsOf,
+  findNamedLeader,
+  isReporting,
+  MAX_WAIT_MS,
+  observeConnectivity,
+  type ReportingNode,
+} from './reports.ts';
 
 const CAUSES: readonly FindingKind[] = [
   'halted',
@@ -30,6 +38,8 @@ const CAUSES: readonly FindingKind[] = [
 type Symptom = Pick<Finding, 'kind' | 'text'> &
   Partial<Pick<Finding, 'clause' | 'nodes' | 'evidence' | 'remedy'>> & {
     readonly lastResort?: readonly RemedyStep[];
+    /** What to do if no other finding explains the symptom. */
+    readonly withoutCause?: readonly RemedyStep[];
     /** Steps that no other finding has. */
     readonly firstSteps?: readonly RemedyStep[];
     /** Kinds of findings that cannot be the cause. */
@@ -48,11 +58,11 @@ const no = (rest: string): Wording => ({ text: `No ${rest}.`, clause: `no ${rest
 export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): Finding | null {
   const symptom = findSymptom(cluster);
   if (symptom === null) return null;
-  const { firstSteps = [], ignores = [], lastResort = [], ...found } = symptom;
+  const { firstSteps = [], ignores = [], lastResort = [], withoutCause = [runCommand('why', 'leader')], ...found } = symptom;
   const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0);
   const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
   const repairs = mergeSteps(cluster, [...firstSteps, ...causes.flatMap(({ remedy }) => remedy)]);
-  const remedy = repairs.length === 0 ? [runCommand('why', 'leader')] : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
+  const remedy = repairs.length === 0 ? withoutCause : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
   return {
     severity: 'error',
     nodes: [],
@@ -125,10 +135,38 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
     const clause = `${named} leads but reaches only ${own} of ${voters.length} nodes: a new leader will be elected`;
     return { kind: 'no-commit', nodes: [named], text: `${clause}.`, clause };
   }
+  const reportingVoters = reporting.filter(({ id }) => voters.includes(id));
+  return findStall(named, status, reportingVoters, quorum - unknown.length);
+}
+
+/** A majority needs at least `neededCount` of the voters that report. */
+function findStall(
+  leader: NodeId,
+  status: ReportingNode['status'],
+  voters: readonly ReportingNode[],
+  neededCount: number,
+): Symptom | null {
   const waitMs = status.commitWaitMs ?? 0;
   if (waitMs < MAX_WAIT_MS) return null;
-  const evidence = [`Entry ${status.commitIndex + 1} has waited ${Math.floor(waitMs / 1_000)} s for the disks of a majority.`];
-  return { kind: 'no-commit', nodes: [named], ...writesAre('stalled', `${named} leads, but commits nothing`), evidence };
+  const evidence = [`Entry ${status.commitIndex + 1} has waited ${Math.floor(waitMs / 1_000)} s for a majority to store it.`];
+  const stall: Symptom = {
+    kind: 'no-commit',
+    nodes: [leader],
+    ...writesAre('stalled', `${leader} leads, but commits nothing`),
+    evidence,
+  };
+  const lacking = voters.filter((node) => node.status.lastIndex <= status.commitIndex).map(({ id }) => id);
+  const majorityMayHaveIt = voters.length - lacking.length >= neededCount;
+  if (majorityMayHaveIt || lacking.length === 0) return stall;
+  return {
+    ...stall,
+    evidence: [...evidence, `It has not reached ${list(lacking)} yet.`],
+    withoutCause: [
+      byHand(
+        `a large write takes this long on a narrow link; if it does not end, check the bandwidth from ${leader} to ${list(lacking)}`,
+      ),
+    ],
+  };
 }
 
 /** A node with an empty disk may wait for a former member, of which no other finding knows. */
