@@ -18,6 +18,7 @@ import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
+import { awaitCluster, isStopped } from './await-cluster.ts';
 import { runExternalProgram } from './run-program.ts';
 
 const REFRESH_MS = 1_000;
@@ -29,17 +30,16 @@ export async function runOneShot(
   word: string,
 ): Promise<number> {
   const { io, globals } = invocation;
-  const args = await withStandardInput(spec, typed, io);
-  const known = spec.withoutCluster?.(args) ?? null;
+  const complete = await withStandardInput(spec, typed, io);
+  const known = spec.withoutCluster?.(complete) ?? null;
   if (known !== null) return printCommandResult(io, globals, known);
-  const driver = await io
-    .open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true })
-    .catch((error: unknown) => {
-      if (spec.diagnoses === true && error instanceof NoAnswerError) return error;
-      throw error;
-    });
-  if (driver instanceof NoAnswerError)
-    return printCommandResult(io, globals, { ...commandResultFromError(driver, false), exit: 4 });
+  const opened = await openCluster(spec, complete, invocation).catch((error: unknown) => {
+    if (spec.diagnoses === true && error instanceof NoAnswerError) return error;
+    throw error;
+  });
+  if (opened instanceof NoAnswerError)
+    return printCommandResult(io, globals, { ...commandResultFromError(opened, false), exit: 4 });
+  const { args, driver } = opened;
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
@@ -87,6 +87,23 @@ export async function runOneShot(
   }
 }
 
+/** If it has to wait for the nodes, the returned arguments have the rest of the deadline. */
+async function openCluster(
+  spec: CommandSpec,
+  args: CommandArgs,
+  { globals, io }: CliCommandInvocation,
+): Promise<{ readonly driver: ClusterDriver; readonly args: CommandArgs }> {
+  const open = (): Promise<ClusterDriver> =>
+    io.open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true });
+  const { deadline, try: mustNotWait } = args.flags;
+  if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true) return { driver: await open(), args };
+  const { driver, leftMs } = await awaitCluster(open, deadline, (cause) => {
+    if (!globals.quiet && !globals.json)
+      io.err.write(`Waiting for the cluster until the deadline. ${escapeForTerminal(cause)}\n`);
+  });
+  return { driver, args: { ...args, flags: { ...args.flags, deadline: leftMs } } };
+}
+
 /** The flags that select the same cluster again. */
 function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptions): readonly string[] {
   const flags = [
@@ -112,8 +129,8 @@ function askToConfirm(io: CliIo, lines: readonly string[], consequence: ActionCo
 
 /** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */
 function refuseStopped(driver: ClusterDriver): void {
-  const { name, nodes, dir } = driver.status();
-  if (!driver.actionGroups?.includes('process-faults') || nodes.some(({ state }) => state !== 'down')) return;
+  if (!isStopped(driver)) return;
+  const { name, dir } = driver.status();
   const start = dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
   throw new RpcError('NO_QUORUM', {
     detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}`,

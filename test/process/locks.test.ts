@@ -9,6 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RaftKvClient } from '../../src/cli/client-library.ts';
 import { inspectOsProcess, trySignal } from '../../src/ops/cluster/processes/process-table.ts';
+import { EtcdNodes, tokenOf } from '../store/net/etcd-api/nodes.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { EmbeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
@@ -65,6 +66,39 @@ describe('the program', () => {
     owner.kill('SIGKILL');
     expect(await exitOf('lock', 'jobs', '--', ...job)).toBe(7);
     expect(Number(readFileSync(tokenFile, 'utf8'))).toBeGreaterThan(Number(token));
+  });
+});
+
+describe('with --deadline, while no node runs', () => {
+  it.each([
+    ['lock', 'job'],
+    ['claim', 'job', 'value'],
+  ])('%s waits for the cluster', async (...words) => {
+    await using nodes = await new EtcdNodes().start(1);
+    const command = [...words, '--url', nodes.urlOf(0), '--token-file', join(nodes.folder, 'client.token')];
+    nodes.write('wrong.token', tokenOf('wrong'));
+    expect(await exitOf(...command.with(-1, join(nodes.folder, 'wrong.token')), '--deadline', '1h', '--', 'true')).toBe(1);
+    await nodes.stopNode(0);
+    expect(await exitOf(...command, '--', 'true')).toBe(1);
+    expect(await exitOf(...command, '--deadline', '100ms', '--', 'true')).toBe(1);
+    const waiter = launch(...command, '--deadline', '1m', '--', 'sh', '-c', 'exit 7');
+    const closed = once(waiter, 'close');
+    expect(String(await once(waiter.stderr, 'data'))).toContain('Waiting');
+    await nodes.startNode(0);
+    expect((await closed)[0]).toBe(7);
+  });
+
+  it('lock waits for a local cluster too', async () => {
+    const flags = ['--cluster', 'stopped'];
+    onTestFinished(async () => void (await run(['stop', ...flags])));
+    await run(['start', '1', '--detach', ...flags]);
+    await run(['stop', ...flags]);
+    expect(await exitOf('lock', 'job', ...flags, '--deadline', '100ms', '--', 'true')).toBe(4);
+    const waiter = launch('lock', 'job', ...flags, '--deadline', '1m', '--', 'sh', '-c', 'exit 7');
+    const closed = once(waiter, 'close');
+    expect(String(await once(waiter.stderr, 'data'))).toContain('Waiting');
+    await run(['start', '--detach', ...flags]);
+    expect((await closed)[0]).toBe(7);
   });
 });
 

@@ -202,6 +202,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly watches?: boolean;
   /** Also runs if no node of an operator's folder answers. */
   readonly diagnoses?: boolean;
+  /** Its flag `--deadline` also covers the time in which no node runs. */
+  readonly waitsForNodes?: boolean;
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
   /** Says what the call would affect, for the question before it. Null if nothing. */
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;

@@ -53,6 +53,7 @@ export const LOCK_COMMAND = defineCommand({
     'lock backup --try -- ./backup.sh',
     'lock deploy --leave-background -- ./start-server.sh',
   ],
+  waitsForNodes: true,
   effect: 'changes',
   run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
 });
@@ -77,6 +78,7 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
     'claim scheduler --owner',
     'claim scheduler --listen',
   ],
+  waitsForNodes: true,
   effect: (args) => (args.values.has('value') ? 'changes' : 'reads'),
   run: (context, args) => {
     const name = getRequiredArgument(args, 'name');

@@ -1,0 +1,40 @@
+/** Opens the cluster for a command whose `--deadline` also covers the time in which no node runs, such as during a reboot. */
+
+import { NoAnswerError } from '../base/cluster-error.ts';
+import { pause } from '../base/wait.ts';
+import type { ClusterDriver } from '../ops/cluster/driver.ts';
+import { type ConnectFailureCause, classifyConnectFailure } from '../store/net/connect-problem.ts';
+
+const RETRY_MS = 250;
+/** Waiting does not help with a wrong token or certificate. */
+const TEMPORARY_CAUSES: readonly ConnectFailureCause[] = ['not-listening', 'no-such-host', 'other'];
+
+/** Whether the nodes are processes of this machine, and none of them runs. */
+export function isStopped(driver: ClusterDriver): boolean {
+  return driver.actionGroups?.includes('process-faults') === true && driver.status().nodes.every(({ state }) => state === 'down');
+}
+
+/** Repeats `open` until a node runs. After the deadline, the last attempt decides. `leftMs` is what remains for the command. */
+export async function awaitCluster(
+  open: () => Promise<ClusterDriver>,
+  deadlineMs: number,
+  onWait: (cause: string) => void,
+): Promise<{ readonly driver: ClusterDriver; readonly leftMs: number }> {
+  const until = performance.now() + deadlineMs;
+  for (let isFirst = true; ; isFirst = false) {
+    const leftMs = isFirst ? deadlineMs : Math.max(1, Math.round(until - performance.now()));
+    let cause: string;
+    try {
+      const driver = await open();
+      if (performance.now() >= until || !isStopped(driver)) return { driver, leftMs };
+      cause = `No node of '${driver.status().name}' runs.`;
+      await driver.close();
+    } catch (error) {
+      if (performance.now() >= until || !(error instanceof NoAnswerError)) throw error;
+      if (!TEMPORARY_CAUSES.includes(classifyConnectFailure(error.message))) throw error;
+      cause = error.message;
+    }
+    if (isFirst) onWait(cause);
+    await pause(Math.min(RETRY_MS, until - performance.now()));
+  }
+}
