@@ -20,13 +20,14 @@ export interface StopVerdict {
   readonly reasons: readonly string[];
 }
 
-export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopVerdict {
+/** A voter counts only if it has the leader's log up to `neededIndex`. */
+export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[], neededIndex = 0): StopVerdict {
   const { leader } = cluster;
   const now = observeMargin(cluster);
   const leaderless = cluster.nodes.filter(({ status }) => leader !== null && status?.leader !== leader).map(({ id }) => id);
   const risky = cluster.nodes.filter((node) => describeRisk(cluster, node) !== null).map(({ id }) => id);
   const lossy = listLossyLinks(cluster).map(({ ends }) => ends);
-  const working = withoutNodes(now, [...ids, ...leaderless]);
+  const working = withoutNodes(now, [...ids, ...leaderless, ...listLacking(cluster, neededIndex)]);
   const cuts = new Set([...now.cuts, ...lossy.map((pair) => pair.join('>'))]);
   const after = withoutNodes({ ...working, cuts }, risky);
   const others = cluster.nodes.filter(({ id }) => !ids.includes(id) && now.quorums.flat().includes(id));
@@ -69,6 +70,13 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[]): StopV
   const stay = `${list(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the quorum, and the cluster then ${formatTolerated(countTolerated(after))}`;
   const election = ids.includes(leader) ? ` ${leader} leads, so writes pause while another node takes over.` : '';
   return { ...verdict, canStop: true, text: `${list(ids)} can stop: ${stay}.${election}` };
+}
+
+function listLacking({ leader, nodes }: ClusterStatus, index: number): readonly NodeId[] {
+  const peers = nodes.find(({ id }) => id === leader)?.status?.peers ?? [];
+  const lastIndexOf = ({ id, status }: ObservedNode): number =>
+    Math.max(status?.commitIndex ?? 0, peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
+  return nodes.filter((node) => lastIndexOf(node) < index).map(({ id }) => id);
 }
 
 const isOnlyHeard = ({ route, silence, state }: ObservedNode): boolean =>

@@ -1,5 +1,5 @@
-import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { judgeStop } from '../../../src/ops/explain/can-stop.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
@@ -60,5 +60,31 @@ describe('stopping nodes', () => {
     [4, { ...down(fakeClusterStatus(1), 'n1'), leader: null }, 'can-stop n1'],
   ])('gives exit code %d', async (exit, cluster, line) => {
     expect((await runShellLine(line, contextOf(fakeCluster(cluster, [])))).exit).toBe(exit);
+  });
+});
+
+describe('a voter that lags by a few entries', () => {
+  /** The leader commits ten entries between two requests for the status. */
+  async function askWhileReceiving(entriesPerRefresh: number) {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    let count = 0;
+    const at = (index: number) => ({ commitIndex: asLogIndex(index) });
+    const status = () => withNode(withN3(at(900 + entriesPerRefresh * count)), 'n1', {}, at(1_000 + 10 * count));
+    const refresh = async () => {
+      count += 1;
+    };
+    const result = runShellLine('can-stop n2', contextOf({ ...fakeCluster(three, []), status, refresh }));
+    await vi.waitFor(() => expect(count).toBeGreaterThan(0));
+    await vi.runAllTimersAsync();
+    return result;
+  }
+
+  it('counts if it gets them soon, although the leader stays ahead', async () => {
+    expect((await askWhileReceiving(10)).exit).toBe(0);
+  });
+
+  it('does not count if they take long', async () => {
+    expect(await askWhileReceiving(1)).toMatchObject({ exit: 1, json: { reasons: ['n3 is still catching up.'] } });
   });
 });
