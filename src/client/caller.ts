@@ -2,6 +2,7 @@
 
 import { errorMessageOf } from '../base/cluster-error.ts';
 import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
+import { estimateJsonUnits } from '../base/json-size.ts';
 import { LIMITS } from '../base/limits.ts';
 import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
 import { CLIENT_CLOSED, toAbortError } from './call-errors.ts';
@@ -65,6 +66,8 @@ const SURVEY_EVERY_MS = 100;
 const TIMER_TOLERANCE_MS = 2;
 const FIRST_PAUSE_MS = 10;
 const LONGEST_PAUSE_MS = 150;
+/** The attempts of a write that keeps being refused slow down to this rate, which is 2 s for the largest value. */
+const RETRY_UNITS_PER_MS = 512;
 
 /** How the client reacts to each kind of error that a node returns: retry, find the leader, or fail. */
 const REACTION = {
@@ -275,6 +278,7 @@ class Attempts {
   readonly #pool: ConnectionPool;
   readonly #overloadPause: SharedPause;
   #pauseMs = FIRST_PAUSE_MS;
+  #firstRefusedAt: number | null = null;
 
   constructor(finder: LeaderFinder, call: ClientCall, turns: RoundRobin, pool: ConnectionPool, overloadPause: SharedPause) {
     this.#pool = pool;
@@ -428,8 +432,18 @@ class Attempts {
   async #pauseAfterRefusal({ data, kind }: RpcError): Promise<void> {
     const { deadline } = this.#call;
     const pauseMs = this.#beginPause(data.retryAfterMs);
-    await (kind === 'OVERLOADED' ? this.#overloadPause.wait(deadline, pauseMs) : deadline.sleep(pauseMs));
+    const forSizeMs = this.#pauseForSize();
+    if (forSizeMs > pauseMs) await deadline.sleep(jitter(this.#pool.runtime, forSizeMs));
+    else await (kind === 'OVERLOADED' ? this.#overloadPause.wait(deadline, pauseMs) : deadline.sleep(pauseMs));
     if (deadline.remainingMs < this.#pauseMs) await deadline.sleep(deadline.remainingMs);
+  }
+
+  /** Each attempt sends all bytes again. The pause grows with the time spent waiting, so a short overload adds little delay. */
+  #pauseForSize(): number {
+    const { deadline, params } = this.#call;
+    const now = this.#pool.runtime.clock.now();
+    this.#firstRefusedAt ??= now;
+    return Math.min(estimateJsonUnits(params) / RETRY_UNITS_PER_MS, now - this.#firstRefusedAt, deadline.remainingMs / 3);
   }
 
   async #pause(): Promise<void> {
