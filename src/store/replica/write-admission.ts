@@ -13,7 +13,7 @@
 
 /** A leader with a smaller backlog admits a write of any size. A link of 1 Mbit/s carries it in a quarter of a second. */
 const IDLE_UNITS = 32 * 1_024;
-/** On congested links, small writes may exceed the limit of the backlog by this much together. */
+/** Small writes may exceed the limit of the backlog by this much together. */
 const RESERVE_UNITS = 4 * 1_024;
 const BACKLOG_MS = 1_000;
 const SLOW_TRANSFER_MS = BACKLOG_MS / 2;
@@ -46,11 +46,12 @@ export class WriteAdmission {
   }
 
   /**
-   * Makes room for a small write, if the speed of the links is known. Otherwise it would wait for room first, and then travel in
-   * one message with the large writes that have waited too, which takes twice as long.
+   * Makes room for a small write, which would otherwise wait for a large write of every other client. After a backlog of unknown
+   * duration there is no reserve, since a write that is not appended can still be refused with a definite outcome.
    */
   takeFromReserve(units: number): boolean {
-    if (this.#msPerUnit === 0 || units > this.#reserveLeftUnits) return false;
+    const isDurationKnown = this.#msPerUnit > 0 || this.#backlogUnits < 2 * (IDLE_UNITS + this.#recentUnits);
+    if (!isDurationKnown || units > this.#reserveLeftUnits) return false;
     this.#reserveLeftUnits -= units;
     return true;
   }

@@ -123,6 +123,29 @@ describe('beside a client that fills the links and has a long deadline', () => {
     }));
 });
 
+it.each([200, 400, 1_500])('serves a small write beside many clients whose writes take %i ms each', (transferMs) =>
+  onLinks(4 * BYTES_PER_MS, async ({ connect, pause }) => {
+    for (let count = 0; count < 60; count += 1) {
+      connect({ opensNoSession: true })
+        .put('large', valueFor(4 * transferMs), { deadlineMs: 40_000 })
+        .catch(() => {});
+      await pause(transferMs / 10);
+    }
+    await expect(connect().put('small', '')).resolves.toHaveProperty('revision');
+  }),
+);
+
+it('does not send a large write many times a second while the leader refuses it', () =>
+  onLinks(4 * BYTES_PER_MS, async ({ connect, errors, pause }) => {
+    const puts = Array.from({ length: 20 }, () => connect().put('large', valueFor(8_000), { deadlineMs: 20_000 }));
+    void Promise.allSettled(puts);
+    await pause(8_000);
+    const before = errors.length;
+    await pause(6_000);
+    expect(errors.length - before).toBeGreaterThan(0);
+    expect(errors.length - before, 'fewer than one attempt a second for half of the writes').toBeLessThan(60);
+  }));
+
 // Two followers share an uplink of 1 Mbit/s. A new client needs two writes within its deadline, since it opens a session first.
 it.each([
   { transactions: false, valueBytes: 1_000 },

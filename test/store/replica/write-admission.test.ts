@@ -47,8 +47,9 @@ it('allows a larger backlog on faster links', () => {
   expect([[], [5_000], [2]].map((transfersMs) => after(transfersMs).admission.hasRoom)).toEqual([false, false, true]);
 });
 
-it('has a small reserve on congested links, which is filled again when the backlog has room', () => {
-  expect(after([1_000]).admission.takeFromReserve(1)).toBe(false);
+it('has a small reserve once the speed is known, which is filled again when the backlog has room', () => {
+  expect(after([]).admission.takeFromReserve(1)).toBe(false);
+  expect(after([400]).admission.takeFromReserve(1)).toBe(true);
   const { admission, now } = after([2_000, 2_000]);
   expect([3_000, 3_000, 1_000].map((units) => admission.takeFromReserve(units))).toEqual([true, false, true]);
   admission.update(now + 2_000, 0);
