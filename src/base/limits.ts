@@ -209,6 +209,8 @@ export const LIMITS = {
    * node's time that refusals may take. With a larger share, goodput under a flood falls below its peak.
    */
   maxCallWaitMs: 100,
+  /** The pause after a refusal for full links. A retry carries the write's bytes again, perhaps over the same narrow link. */
+  congestedRetryMs: 250,
   refusalShare: 1 / 3,
   /** A node with little memory still serves this many connections (store/node/process/capacity.ts). */
   minConnections: 512,

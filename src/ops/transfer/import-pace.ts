@@ -4,8 +4,10 @@
  *
  * `Importer` reports each acknowledged write, and asks for the two limits. All sizes are in UTF-16 units.
  */
+
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
+import { RecentRate } from '../../base/recent-rate.ts';
 
 const FIRST_WINDOW_UNITS = 32 * 1_024;
 /** Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond their deadline. */
@@ -16,12 +18,10 @@ const TRANSACTION_MS = 400;
 
 export class ImportPace {
   #totalUnits = 0;
-  /** A moving average of what is acknowledged in a second. */
-  #unitsPerSecond = 0;
-  #acknowledgedAt: number;
+  readonly #acknowledged: RecentRate;
 
   constructor(now: number) {
-    this.#acknowledgedAt = now;
+    this.#acknowledged = new RecentRate(now);
   }
 
   /** How much may be in flight. It doubles with each round trip. */
@@ -30,12 +30,11 @@ export class ImportPace {
   }
 
   get transactionUnits(): number {
-    return clamp((this.#unitsPerSecond * TRANSACTION_MS) / 1_000, MIN_TRANSACTION_UNITS, LIMITS.batchUnits);
+    return clamp((this.#acknowledged.perSecond * TRANSACTION_MS) / 1_000, MIN_TRANSACTION_UNITS, LIMITS.batchUnits);
   }
 
   acknowledged(now: number, units: number): void {
     this.#totalUnits += units;
-    this.#unitsPerSecond = (this.#unitsPerSecond + units) / (1 + (now - this.#acknowledgedAt) / 1_000);
-    this.#acknowledgedAt = now;
+    this.#acknowledged.add(now, units);
   }
 }

@@ -27,8 +27,6 @@ import { WriteAdmission } from './write-admission.ts';
 /** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
 const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 
-/** A retry carries the write's bytes to the leader again, perhaps over the same narrow link. */
-const CONGESTED_RETRY_MS = 250;
 const CANNOT_COMMIT_IN_TIME =
   'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
 
@@ -226,7 +224,7 @@ export class CallQueue {
     const mayOvertake = call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
     if (mayOvertake && !admission.isTooLate(now, deadline, units, 0) && admission.takeFromReserve(data.length)) return true;
     if (isTooLate || now >= appendBy)
-      done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: CONGESTED_RETRY_MS });
+      done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: LIMITS.congestedRetryMs });
     else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done({ ok: false, error: 'OVERLOADED' });
     else {
       this.proposals.push(call);

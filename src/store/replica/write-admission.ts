@@ -10,6 +10,7 @@
  *
  * `CallQueue` calls `appended` for each entry, and `update` after each turn. All sizes are in UTF-16 units.
  */
+import { RecentRate } from '../../base/recent-rate.ts';
 
 /** A leader with a smaller backlog admits a write of any size. A link of 1 Mbit/s carries it in a quarter of a second. */
 const IDLE_UNITS = 32 * 1_024;
@@ -24,10 +25,8 @@ const TRANSFER_SHARE = 0.9;
 
 export class WriteAdmission {
   #backlogUnits = 0;
-  /** A moving average of what a majority receives in `BACKLOG_MS`. */
-  #recentUnits = 0;
-  /** When the backlog has last shrunk, or has begun. */
-  #progressAt = 0;
+  /** What a majority receives. It is updated when the backlog shrinks or begins. */
+  readonly #received = new RecentRate(0);
   /** The backlog whose transfer is being timed. There is one at a time, so a pause affects only one measurement. */
   #timed: { readonly since: number; readonly units: number; leftUnits: number } | null = null;
   /** The last timed transfer, if it was slow. */
@@ -42,7 +41,7 @@ export class WriteAdmission {
 
   /** `entryUnits` of the write's batch are admitted already. On congested links, a whole batch could double the backlog. */
   hasRoomAfter(entryUnits: number): boolean {
-    return this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) < IDLE_UNITS + this.#recentUnits;
+    return this.#backlogUnits + (this.#msPerUnit === 0 ? 0 : entryUnits) < IDLE_UNITS + this.#received.perSecond;
   }
 
   /**
@@ -50,7 +49,7 @@ export class WriteAdmission {
    * duration there is no reserve, since a write that is not appended can still be refused with a definite outcome.
    */
   takeFromReserve(units: number): boolean {
-    const isDurationKnown = this.#msPerUnit > 0 || this.#backlogUnits < 2 * (IDLE_UNITS + this.#recentUnits);
+    const isDurationKnown = this.#msPerUnit > 0 || this.#backlogUnits < 2 * (IDLE_UNITS + this.#received.perSecond);
     if (!isDurationKnown || units > this.#reserveLeftUnits) return false;
     this.#reserveLeftUnits -= units;
     return true;
@@ -59,7 +58,7 @@ export class WriteAdmission {
   /** Whether a write would miss its deadline, if `queuedUnits` of other writes wait before it. */
   isTooLate(now: number, deadline: number, units: number, queuedUnits: number): boolean {
     if (this.#backlogUnits < IDLE_UNITS || this.#msPerUnit === 0) return false;
-    const backlogMs = Math.max(0, this.#backlogUnits * this.#msPerUnit - (now - this.#progressAt));
+    const backlogMs = Math.max(0, this.#backlogUnits * this.#msPerUnit - (now - this.#received.updatedAt));
     const waitMs = backlogMs + queuedUnits * this.#msPerUnit;
     const leftMs = deadline - now;
     const queuesTooLong = queuedUnits >= IDLE_UNITS && waitMs > WAIT_SHARE * leftMs;
@@ -67,7 +66,7 @@ export class WriteAdmission {
   }
 
   appended(now: number, units: number): void {
-    if (this.#backlogUnits === 0) this.#average(now, 0);
+    if (this.#backlogUnits === 0) this.#received.add(now, 0);
     this.#backlogUnits += units;
   }
 
@@ -75,20 +74,13 @@ export class WriteAdmission {
     const receivedUnits = this.#backlogUnits - backlogUnits;
     this.#backlogUnits = backlogUnits;
     if (receivedUnits > 0) {
-      this.#average(now, receivedUnits);
+      this.#received.add(now, receivedUnits);
       this.#time(now, receivedUnits);
     }
     if (this.hasRoom) this.#reserveLeftUnits = RESERVE_UNITS;
     if (this.#timed !== null) return;
     if (this.#slow !== null && now - this.#slow.endedAt > BACKLOG_MS) this.#endCongestion();
     if (backlogUnits >= IDLE_UNITS) this.#timed = { since: now, units: backlogUnits, leftUnits: backlogUnits };
-  }
-
-  /** Spreads `units` over the time since the last progress, so that one large acknowledgement does not look like a fast link. */
-  #average(now: number, units: number): void {
-    const periods = Math.max(0, now - this.#progressAt) / BACKLOG_MS;
-    this.#progressAt = now;
-    this.#recentUnits = (this.#recentUnits + units) / (1 + periods);
   }
 
   #time(now: number, receivedUnits: number): void {

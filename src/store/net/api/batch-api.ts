@@ -22,7 +22,7 @@ export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRou
       throw new RpcError('METHOD_NOT_FOUND', { detail: 'kv.batch is off during lose-reply: send the writes one by one.' });
     }
     const runHere = (deadlineMs: number): Promise<BatchResult> => runBatch(service, params, deadlineMs, connection);
-    const result = (await router.run('kv.batch', params, 'write', runHere)) as BatchResult;
+    const result = (await router.run('kv.batch', params, 'write', runHere, connection)) as BatchResult;
     if (link) link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
     return result;
   };

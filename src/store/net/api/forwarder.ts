@@ -3,11 +3,13 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { connectRpcSocket, type DialHost, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
+import { ForwardWindow } from './forward-window.ts';
 
 /** What injected link faults do to a forwarded call: drop it, or deliver copies, each after its delay in milliseconds. */
 export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly number[] };
@@ -32,6 +34,7 @@ export interface LeaderAddress {
 export class Forwarder {
   readonly #options: LeaderForwarderOptions;
   readonly #sockets = new Map<NodeId, Promise<RpcSocket>>();
+  readonly #windows = new WeakMap<RpcSocket, ForwardWindow>();
   readonly #host: DialHost;
   #closed = false;
 
@@ -43,8 +46,9 @@ export class Forwarder {
   /**
    * Forwards a client's call to the leader and resolves with the result. Rejects with the leader's RpcError, with a definite one
    * if the leader could not be reached at all, or with UNKNOWN_OUTCOME if the call was sent but no response came in time.
+   * `writer` is absent for a read. Writes with the same `writer` are sent in order.
    */
-  async call(leader: LeaderAddress, method: string, params: object, deadlineMs: number): Promise<unknown> {
+  async call(leader: LeaderAddress, method: string, params: object, deadlineMs: number, writer?: object): Promise<unknown> {
     const { clock } = this.#host;
     const until = clock.now() + deadlineMs;
     const { self, fate } = this.#options;
@@ -53,7 +57,12 @@ export class Forwarder {
     // A machine that loses power during the handshake never answers it, and later calls would wait for the same connection.
     const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
     await sleep(clock, delayOf(there));
-    const reply = socket.request(method, params, Math.max(1, until - clock.now()));
+    const leftMs = (): number => Math.max(1, until - clock.now());
+    const sendWrite = (): Promise<unknown> => socket.request(method, { ...params, deadlineMs: Math.floor(leftMs()) }, leftMs());
+    const reply =
+      writer === undefined
+        ? socket.request(method, params, leftMs())
+        : this.#windowOf(socket).run(writer, estimateJsonUnits(params), leftMs(), sendWrite);
     // A refusal travels over the same link as a result.
     await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
@@ -67,6 +76,12 @@ export class Forwarder {
     this.#closed = true;
     for (const socket of this.#sockets.values()) socket.then((open) => open.close()).catch(() => {});
     this.#sockets.clear();
+  }
+
+  #windowOf(socket: RpcSocket): ForwardWindow {
+    const window = this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock);
+    this.#windows.set(socket, window);
+    return window;
   }
 
   #socketTo(leader: LeaderAddress, timeoutMs: number): Promise<RpcSocket> {

@@ -63,6 +63,7 @@ interface RoutedCall {
   readonly params: Forwardable;
   readonly effect: CallAccessKind;
   readonly local: LocalNodeCallHandler;
+  readonly writer: object;
 }
 
 export class LeaderCallRouter {
@@ -86,9 +87,16 @@ export class LeaderCallRouter {
    * Runs a client's call with `local`. If this node does not lead, forwards the call to the leader, or waits for one, until the
    * deadline. A write is retried only after a definite refusal, so nothing is done twice. A read is also retried after an unknown
    * outcome. It starts on this node, where `local` requests only an index from the leader. If that fails, the read is forwarded.
+   * Writes of one `writer` are forwarded in order. By default, a write follows no other.
    */
-  async run(method: string, params: Forwardable, effect: CallAccessKind, local: LocalNodeCallHandler): Promise<unknown> {
-    const call = { method, params, effect, local };
+  async run(
+    method: string,
+    params: Forwardable,
+    effect: CallAccessKind,
+    local: LocalNodeCallHandler,
+    writer: object = {},
+  ): Promise<unknown> {
+    const call = { method, params, effect, local, writer };
     const deadlineMs = params.deadlineMs ?? LIMITS.requestDeadlineMs;
     const until = this.#clock.now() + deadlineMs;
     try {
@@ -114,13 +122,13 @@ export class LeaderCallRouter {
     }
   }
 
-  async #attempt({ method, params, local }: RoutedCall, remainingMs: number): Promise<unknown> {
+  async #attempt({ method, params, effect, local, writer }: RoutedCall, remainingMs: number): Promise<unknown> {
     // The leader is looked up only after this node has refused a call because it does not lead. This saves a busy leader the
     // lookup for each call.
     const leader = this.#refusedHere ? this.#service.leader() : null;
     if (leader !== null && leader.id !== this.#self && params.forward) {
       const forwarded = { ...params, forward: false, deadlineMs: Math.max(1, Math.floor(remainingMs)) };
-      return this.#forwarder.call(leader, method, forwarded, remainingMs);
+      return this.#forwarder.call(leader, method, forwarded, remainingMs, effect === 'write' ? writer : undefined);
     }
     try {
       const response = await local(remainingMs);

@@ -47,10 +47,11 @@ export class ReplicatedCalls {
     connection: object,
     answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
-    const answered = this.#router.run(method, params, 'write', async (deadlineMs) => {
+    const runHere = async (deadlineMs: number): Promise<unknown> => {
       const { reply, at } = await this.#service.propose(command, deadlineMs, { connection });
       return answer(reply, at);
-    });
+    };
+    const answered = this.#router.run(method, params, 'write', runHere, connection);
     return (needsTransactionFeature(command) ? this.#mapOlderLeaderError(method, answered) : answered) as Promise<
       RpcMethodResult<M>
     >;

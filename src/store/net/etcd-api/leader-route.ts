@@ -33,11 +33,11 @@ export class LeaderRoute {
       options.self,
       options.service,
       {
-        call: (leader, name, params, deadlineMs) => {
-          if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs);
+        call: (leader, name, params, deadlineMs, writer) => {
+          if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs, writer);
           const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
           const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
-          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs);
+          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs, writer);
         },
       },
       realClock,
