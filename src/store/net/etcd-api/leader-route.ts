@@ -109,8 +109,17 @@ export class LeaderRoute {
     if (code !== 0) throw new EtcdError(code, response);
     const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
     // As in etcd, this node's next serializable read sees the write. If the node is cut off meanwhile, the write still happened.
-    const isApplied = method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
-    if (effect === 'write' && !isApplied) await this.catchUp(deadlineMs).catch(() => {});
+    const isApplied = (): boolean => method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
+    if (effect === 'write' && !isApplied()) await this.#awaitApplied(isApplied, deadlineMs);
     return decoded;
+  }
+
+  /** A read fetches the commit index without delay. On full links it takes several round trips, and the write is applied sooner. */
+  async #awaitApplied(isApplied: () => boolean, deadlineMs: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancelPoll = realClock.every(LIMITS.heartbeatMs, () => isApplied() && resolve());
+    this.catchUp(deadlineMs).then(resolve, () => resolve());
+    await promise;
+    cancelPoll();
   }
 }
