@@ -25,7 +25,7 @@ function leader(current: MembershipConfiguration, peers: Record<string, object> 
     term: 2,
     commitIndex: 50,
     electionMs: 500,
-    limits: { appendEntries: 10 },
+    limits: { appendEntries: 10, backlogWaitMs: 3_000 },
     log: { termAt: () => 2 },
     requiredFeatures: new Set(),
     membership: { current, since: 0 },
@@ -65,10 +65,19 @@ describe('a leader that changes the members', () => {
     expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([verdict, 'ok']);
   });
 
-  it.each([{ readRound: 0 }, { lacks: true, matchIndex: 49 }])('does not rely on a remaining voter with %j', (b) => {
+  it.each([
+    { readRound: 0, heardAt: 1_000 },
+    { lacks: true, matchIndex: 49 },
+  ])('does not rely on a remaining voter with %j', (b) => {
     const { ask } = leader(membersOf('abc'), { b });
     expect(ask(change('remove', 'c'), 0, true)).toBe('ok');
     expect([0, 499, 1].map((ms) => ask(change('remove', 'c'), ms))).toEqual(['not-yet', 'not-yet', 'would-stop-writes']);
+  });
+
+  it('waits longer for a voter that keeps replying to earlier messages, but does not rely on it', () => {
+    const { ask } = leader(membersOf('abc'), { b: { readRound: 0 } });
+    const verdicts = [0, 499, ...Array(6).fill(500), 1].map((ms) => ask(change('remove', 'c'), ms));
+    expect(verdicts).toEqual([...Array(8).fill('not-yet'), 'would-stop-writes']);
   });
 
   it('asks the voters again when their answers are old', () => {
