@@ -6,12 +6,15 @@
  * `restartForVote` when it has won the pre-vote. The core calls `allowForDisks` when the term or the vote has reached the disk.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { RandomSource } from '../../base/random.ts';
 
 /** An ordinary failover may take this many terms, because candidates can split the votes. */
 const USUAL_TERMS = 3;
 /** A disk that takes longer than two election timeouts counts as stuck, so waiting longer gains no vote. */
 const MAX_BACKOFF_TIMEOUTS = 2;
+/** A wider random range would cost more time than the split votes that it prevents. */
+const MAX_SPREAD_FACTOR = 6;
 
 export class ElectionTimer {
   readonly #random: RandomSource;
@@ -24,6 +27,8 @@ export class ElectionTimer {
   #hurriedAttempts: number | null = null;
   /** The time that slow disks add to the timeout. */
   #allowanceMs = 0;
+  /** The random time that repeated split votes add to the timeout. */
+  #spreadMs = 0;
   #termsWithoutLeader = 0;
   /** The candidates that were refused for their older logs since the timeout began. */
   readonly #refused = new Set<NodeId>();
@@ -42,7 +47,7 @@ export class ElectionTimer {
   }
 
   get timeoutMs(): Millis {
-    return asMillis(this.#timeoutMs + this.#allowanceMs);
+    return asMillis(this.#timeoutMs + this.#spreadMs + this.#allowanceMs);
   }
 
   elapsedMs(now: Millis): Millis {
@@ -93,8 +98,9 @@ export class ElectionTimer {
     const hasAskedBefore = this.#refused.has(candidate);
     this.#refused.add(candidate);
     const earliestMs = Math.max(this.#electionMs, Math.ceil(this.elapsedMs(now) - this.#allowanceMs));
-    if (hasAskedBefore && this.#timeoutMs > earliestMs + this.#hurryMs)
-      this.#timeoutMs = asMillis(this.#random.integer(earliestMs, earliestMs + this.#hurryMs));
+    if (!hasAskedBefore || this.#timeoutMs + this.#spreadMs <= earliestMs + this.#hurryMs) return;
+    this.#spreadMs = 0;
+    this.#timeoutMs = asMillis(this.#random.integer(earliestMs, earliestMs + this.#hurryMs));
   }
 
   /** Notes that a term has begun whose leader is unknown. */
@@ -119,11 +125,23 @@ export class ElectionTimer {
     const backoffMs = Math.min(failedTerms, MAX_BACKOFF_TIMEOUTS) * this.#electionMs;
     this.#startedAt = now;
     this.#allowanceMs = Math.max(2 * writeMs, backoffMs);
+    this.#widenSpread();
+  }
+
+  /**
+   * Two candidates split the votes if they start within a round trip of each other, and then their next timeouts begin together.
+   * Between distant nodes that repeats often, so the random part doubles with each further term without a leader.
+   */
+  #widenSpread(): void {
+    const factor = clamp(2 ** (this.#termsWithoutLeader - 1), 1, MAX_SPREAD_FACTOR);
+    const [fromMs, toMs] = this.#bounds;
+    this.#spreadMs = (factor - 1) * (Math.min(this.#timeoutMs, toMs) - fromMs);
   }
 
   #arm(now: Millis, fromMs: number, toMs: number): void {
     this.#startedAt = now;
     this.#allowanceMs = 0;
+    this.#spreadMs = 0;
     this.#refused.clear();
     this.#bounds = [fromMs, toMs];
     this.#timeoutMs = asMillis(this.#random.integer(fromMs, Math.max(fromMs + 1, toMs)));

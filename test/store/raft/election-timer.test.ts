@@ -37,3 +37,33 @@ it.each([1, 2, 3])('waits only for its shortest timeout while a candidate with a
   expect(tookMs).toBeGreaterThanOrEqual(LONG_MS);
   expect(tookMs).toBeLessThanOrEqual(LONG_MS + LIMITS.leaderGoneMaxMs + STEP_MS);
 });
+
+/** Three of four voters run, so two candidates in one term split the votes. Returns the term of the first leader. */
+function termsUntilElection(seed: number, latencyMs: number, writeMs: number): number {
+  const cluster = new CoreCluster({ ids: [N1, N2, N3, 'n4'], seed, quickDisks: false, sharesMessages: true });
+  const dueTimes = new Map<object, number>();
+  const hasWaited = (item: object, ms: number): boolean => {
+    const dueAt = dueTimes.get(item) ?? cluster.now + ms;
+    dueTimes.set(item, dueAt);
+    return cluster.now >= dueAt;
+  };
+  for (const id of [N1, N2, N3]) cluster.start(id);
+  while (cluster.now < 60_000) {
+    cluster.advance(STEP_MS);
+    for (const message of cluster.wire.filter((each) => hasWaited(each, latencyMs))) cluster.deliver(message);
+    for (const { core, id, unsynced } of cluster.up()) {
+      if (core?.isLeader) return core.term;
+      while (unsynced[0] !== undefined && hasWaited(unsynced[0], unsynced[0].persist === null ? 0 : writeMs)) cluster.persist(id);
+      cluster.tick(id);
+    }
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+it.each([
+  { latencyMs: 90, writeMs: 720 },
+  { latencyMs: 90, writeMs: 10 },
+])('soon ends a series of split votes when a message takes $latencyMs ms and a write $writeMs ms', ({ latencyMs, writeMs }) => {
+  const terms = Array.from({ length: 1_000 }, (_, seed) => termsUntilElection(seed, latencyMs, writeMs));
+  expect(terms.filter((term) => term > 5).length).toBeLessThanOrEqual(2);
+});
