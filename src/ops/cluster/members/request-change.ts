@@ -81,7 +81,7 @@ export async function requestMembershipChange(
 const unknownOutcome = (): RpcError =>
   new RpcError('UNKNOWN_OUTCOME', {
     reason: 'member-change',
-    detail: 'No leader answered in time. The change may have been made.',
+    detail: 'No confirmation arrived in time. The change may have been made, or may still be in progress.',
   });
 
 /** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */

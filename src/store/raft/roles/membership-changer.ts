@@ -2,7 +2,10 @@
  * The leader's part of changing the cluster's members: one change at a time, by joint consensus if the voters change (Raft §6).
  * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
  */
+
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
+import { LIMITS } from '../../../base/limits.ts';
+import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { encodeConfiguration } from '../log/membership-history.ts';
 import {
   computeNextMembership,
@@ -31,14 +34,13 @@ export interface MembershipChangerDependencies {
 }
 
 const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
-const LINKS_ARE_FULL =
-  'The remaining voters have not confirmed in time that they are ready, because they are still receiving earlier writes. Try again under less load.';
 
 /** A round in which the leader asks all members whether they respond, before it removes one of them. */
 interface MemberInquiry {
   readonly round: number;
   readonly lastIndex: LogIndex;
-  /** Time at which members that have not responded count as unreachable. */
+  readonly commitIndex: LogIndex;
+  /** The end of the wait for members that are still receiving entries. `#findRisk` ends it earlier if they fall silent. */
   readonly waitUntil: Millis;
   /** An inquiry whose change is not repeated by then is out of date. */
   expiresAt: number;
@@ -104,28 +106,31 @@ export class MembershipChanger {
    * if enough have responded.
    */
   #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
-    const { electionMs, limits, log, now } = this.#state;
+    const { commitIndex, electionMs, limits, log, now } = this.#state;
     if (this.#inquiry === null || now > this.#inquiry.expiresAt) {
-      const waitUntil = asMillis(now + electionMs);
-      this.#inquiry = { round: this.#ports.startRound(), lastIndex: log.lastIndex, waitUntil, expiresAt: 0 };
+      const waitUntil = asMillis(now + electionMs + limits.backlogWaitMs);
+      this.#inquiry = {
+        round: this.#ports.startRound(),
+        lastIndex: log.lastIndex,
+        commitIndex,
+        waitUntil,
+        expiresAt: now + 2 * electionMs,
+      };
     }
-    const { lastIndex, round, waitUntil } = this.#inquiry;
+    const inquiry = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
-      id === this.#state.id || ((this.#ports.progressOf(id)?.readRound ?? 0) >= round && this.#hasAllData(id, lastIndex));
+      id === this.#state.id || (this.#hasConfirmed(id, inquiry) && this.#hasAllData(id, inquiry.lastIndex));
     const refusal = this.#findMissingQuorum(next, isPresent);
-    const isDelayed =
-      refusal !== null && this.#findMissingQuorum(next, (id) => isPresent(id) || this.#isReceivingBacklog(id, round)) === null;
-    this.#inquiry.expiresAt = Math.max(now, waitUntil) + electionMs;
-    if (refusal !== null && now < waitUntil + (isDelayed ? limits.backlogWaitMs : 0)) return { reason: 'not-yet' };
+    inquiry.expiresAt = Math.max(now + electionMs, inquiry.expiresAt);
+    if (refusal !== null && now < inquiry.waitUntil) return { reason: 'not-yet' };
     this.#inquiry = null;
-    return isDelayed ? { reason: 'would-stop-writes', detail: LINKS_ARE_FULL } : refusal;
+    return refusal;
   }
 
-  /** Whether the member keeps responding, but the read round is still queued after earlier entries. */
-  #isReceivingBacklog(id: NodeId, round: number): boolean {
-    const { electionMs, now } = this.#state;
+  /** A member that lags by minutes also answers the round, so it must have stored what was committed when the inquiry began. */
+  #hasConfirmed(id: NodeId, { commitIndex, round }: MemberInquiry): boolean {
     const progress = this.#ports.progressOf(id);
-    return progress !== undefined && progress.readRound < round && now - progress.heardAt < electionMs / 2;
+    return progress !== undefined && progress.readRound >= round && progress.matchIndex >= commitIndex;
   }
 
   /**
@@ -211,15 +216,17 @@ export class MembershipChanger {
   }
 
   #hasCaughtUp(id: NodeId): boolean {
-    const { commitIndex, limits } = this.#state;
+    const { commitIndex, limits, log } = this.#state;
     const progress = this.#ports.progressOf(id);
     const isClose = progress !== undefined && commitIndex - progress.matchIndex <= limits.appendEntries;
-    return isClose && progress.state === 'replicate' && this.#answers(id);
+    if (!isClose || progress.state !== 'replicate' || !this.#answers(id)) return false;
+    // On a narrow link, even a few large entries take long.
+    return log.bytesAfter(progress.matchIndex, commitIndex) <= LIMITS.appendBytes;
   }
 
   #answers(id: NodeId): boolean {
     const { electionMs, now } = this.#state;
-    return id === this.#state.id || now - (this.#ports.progressOf(id)?.heardAt ?? 0) <= electionMs;
+    return id === this.#state.id || now - (this.#ports.progressOf(id)?.heardAt ?? 0) < electionMs;
   }
 
   /**
@@ -267,14 +274,28 @@ export class MembershipChanger {
       const lag = behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
       return { reason: 'not-caught-up', detail: `${id} ${lag}: it gets its vote once it has caught up.` };
     }
-    return next.outgoing.length === 0 ? null : this.#findMissingQuorum(next, (voter) => this.#answers(voter));
+    // Before a removal, the inquiry gives a lagging voter some time.
+    const lags = (voter: NodeId): boolean => type === 'promote' && this.#ports.progressOf(voter)?.state === 'snapshot';
+    return next.outgoing.length === 0 ? null : this.#findMissingQuorum(next, (voter) => this.#answers(voter) && !lags(voter));
   }
 
   #findMissingQuorum(next: MembershipConfiguration, isPresent: (voter: NodeId) => boolean): MembershipRefusal | null {
     const present = new Set(next.voters.filter(isPresent));
     if (tallyVotes({ ...next, outgoing: [] }, present, NO_REFUSALS) === 'won') return null;
-    const names = next.voters.filter((voter) => !present.has(voter)).join(', ');
-    const detail = `Writes would stop: of the ${next.voters.length} voters after this change, ${names} would not answer. Start them first.`;
-    return { reason: 'would-stop-writes', detail };
+    const missing = next.voters.filter((voter) => !present.has(voter));
+    const silent = missing.filter((voter) => !this.#answers(voter));
+    const cause = silent.length > 0 ? describeSilent(silent) : describeLagging(missing);
+    return {
+      reason: 'would-stop-writes',
+      detail: `Writes would stop: of the ${next.voters.length} voters after this change, ${cause}`,
+    };
   }
+}
+
+function describeSilent(ids: readonly NodeId[]): string {
+  return `${joinWithConjunction(ids)} would not answer. Check that ${ids.length === 1 ? 'it runs' : 'they run'} and can be reached.`;
+}
+
+function describeLagging(ids: readonly NodeId[]): string {
+  return `${joinWithConjunction(ids)} ${ids.length === 1 ? 'is' : 'are'} still receiving earlier writes. Try again later, or under less load.`;
 }

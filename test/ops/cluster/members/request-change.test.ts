@@ -59,7 +59,7 @@ it('does not say that nothing was changed when no leader has answered', async ()
     .change('cluster.removeMember', N3, 300)
     .catch((thrown) => thrown);
   expect(commandResultFromError(error, true).lines).toEqual([
-    '(unknown) No leader answered in time. The change may have been made.',
+    '(unknown) No confirmation arrived in time. The change may have been made, or may still be in progress.',
     '  see member ls, and repeat the command',
   ]);
 });

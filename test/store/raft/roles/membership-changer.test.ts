@@ -9,7 +9,7 @@ import { ids, membersOf } from '../../../support/configurations.ts';
 const change = (type: 'promote' | 'remove', id: string): MembershipChange => ({ type, id: asNodeId(id) });
 
 /** Leader `a`, whose peers all answer and have all entries unless `peers` says otherwise. */
-function leader(current: MembershipConfiguration, peers: Record<string, object> = {}) {
+function leader(current: MembershipConfiguration, peers: Record<string, object> = {}, entryBytes = 100) {
   const peer = (id: string) => ({
     matchIndex: 50,
     heardAt: state.now,
@@ -26,7 +26,7 @@ function leader(current: MembershipConfiguration, peers: Record<string, object> 
     commitIndex: 50,
     electionMs: 500,
     limits: { appendEntries: 10, backlogWaitMs: 3_000 },
-    log: { termAt: () => 2 },
+    log: { lastIndex: 51, termAt: () => 2, bytesAfter: (index: number, upTo: number) => (upTo - index) * entryBytes },
     requiredFeatures: new Set(),
     membership: { current, since: 0 },
   };
@@ -65,19 +65,47 @@ describe('a leader that changes the members', () => {
     expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([verdict, 'ok']);
   });
 
-  it.each([
-    { readRound: 0, heardAt: 1_000 },
-    { lacks: true, matchIndex: 49 },
-  ])('does not rely on a remaining voter with %j', (b) => {
-    const { ask } = leader(membersOf('abc'), { b });
+  it('does not rely on a remaining voter that has fallen silent', () => {
+    const { ask } = leader(membersOf('abc'), { b: { readRound: 0, heardAt: 1_000 } });
     expect(ask(change('remove', 'c'), 0, true)).toBe('ok');
     expect([0, 499, 1].map((ms) => ask(change('remove', 'c'), ms))).toEqual(['not-yet', 'not-yet', 'would-stop-writes']);
   });
 
-  it('waits longer for a voter that keeps replying to earlier messages, but does not rely on it', () => {
-    const { ask } = leader(membersOf('abc'), { b: { readRound: 0 } });
-    const verdicts = [0, 499, ...Array(6).fill(500), 1].map((ms) => ask(change('remove', 'c'), ms));
-    expect(verdicts).toEqual([...Array(8).fill('not-yet'), 'would-stop-writes']);
+  it.each([{ readRound: 0 }, { lacks: true }, { matchIndex: 49 }, { state: 'snapshot', matchIndex: 3 }])(
+    'waits longer for a replying voter with %j, but does not rely on it',
+    (b) => {
+      const { ask } = leader(membersOf('abc'), { b });
+      const verdicts = [0, 499, ...Array(6).fill(500), 1].map((ms) => ask(change('remove', 'c'), ms));
+      expect(verdicts).toEqual([...Array(8).fill('not-yet'), 'would-stop-writes']);
+    },
+  );
+
+  it('does not promote a learner that lacks a few large entries', () => {
+    const { appended, ask, changer } = leader({ ...membersOf('a', '', 'x'), joining: ids('x') }, { x: { matchIndex: 45 } }, 1e6);
+    changer.advance();
+    expect([appended, ask(change('promote', 'x'))]).toEqual([[], 'not-caught-up']);
+  });
+
+  it('does not promote a learner if writes would then need a voter that is receiving a snapshot', () => {
+    const { ask } = leader(membersOf('abcde', '', 'x'), { b: { heardAt: 0 }, c: { heardAt: 0 }, d: { state: 'snapshot' } });
+    expect(ask(change('promote', 'x'))).toBe('would-stop-writes');
+  });
+
+  it('removes a voter once the others have what was committed when it asked them', () => {
+    const b = { matchIndex: 3 };
+    const { ask, state } = leader(membersOf('abc'), { b });
+    expect(ask(change('remove', 'c'))).toBe('not-yet');
+    [b.matchIndex, state.commitIndex] = [50, 90];
+    expect(ask(change('remove', 'c'), 700)).toBe('ok');
+  });
+
+  it('tells the operator to start only the voters that are silent', () => {
+    const { ask, changer, state } = leader(membersOf('abc'), { b: { readRound: 0 }, c: { readRound: 0, heardAt: 1_000 } });
+    ask(change('remove', 'a'));
+    state.now += 500;
+    expect(changer.propose(change('remove', 'a'), false)).toMatchObject({
+      detail: 'Writes would stop: of the 2 voters after this change, c would not answer. Check that it runs and can be reached.',
+    });
   });
 
   it('asks the voters again when their answers are old', () => {
