@@ -110,6 +110,14 @@ describe('finding the leader', () => {
     expect(message).toBe('Time ran out before the write was sent. Last error: n1 has lost its data.');
   });
 
+  itInFakeTime('names a failed connection only once in that error', async () => {
+    const { nodes, dial } = fakeCluster(1);
+    at(nodes, 0).crash();
+    const { message } = await failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 1_000 }));
+    expect(message).toContain(at(nodes, 0).url);
+    expect(message).not.toContain('Last error');
+  });
+
   for (const kind of ['NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED'] as const)
     itInFakeTime(`waits for its session until the deadline of the write while nodes answer ${kind}`, async () => {
       const { nodes, dial } = fakeCluster(1);

@@ -50,8 +50,10 @@ export class ExactlyOnceWriter {
       () => caller.isClosed,
     );
     const [order, window] = [new WriteOrder(), new WriteWindow()];
-    const problems = (): readonly string[] =>
-      this.#sessionProblem === null ? failures() : [...failures(), `Last error: ${this.#sessionProblem.message}`];
+    const problems = (): readonly string[] => {
+      const [known, last] = [failures(), this.#sessionProblem?.message];
+      return last === undefined || known.includes(last) ? known : [...known, `Last error: ${last}`];
+    };
     const isOverloaded = (): boolean => this.#sessionProblem?.kind === 'OVERLOADED';
     this.#context = {
       runtime,
