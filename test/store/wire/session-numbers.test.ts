@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { SessionTable } from '../../../src/store/kv/session-table.ts';
 import { SessionNumbers } from '../../../src/store/wire/session-numbers.ts';
 
 describe('the numbers of a session', () => {
@@ -26,6 +27,19 @@ describe('the numbers of a session', () => {
     expect(session.next()).toBeNull();
     oldest?.settle();
     expect(session.room).toBeGreaterThan(0);
+  });
+
+  it('cannot crowd a late write out of the session in the store', () => {
+    const [session, table] = [new SessionNumbers(), new SessionTable()];
+    session.opened(1);
+    const reply = table.open(1);
+    const late = session.next() ?? expect.fail();
+    for (let ticket = session.next(); ticket !== null; ticket = session.next()) {
+      table.applyOnce(2, ticket.request, () => reply);
+      ticket.settle();
+    }
+    expect(table.hasUsed(1, late.request.sequence)).toBe(false);
+    expect(table.applyOnce(3, late.request, () => reply)).toBe(reply);
   });
 
   it('begins anew when it is forgotten, and not for a late word about the one before', () => {
