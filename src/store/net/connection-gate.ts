@@ -86,7 +86,7 @@ export class ConnectionGate {
     }
     if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     if (!verdict.ok) {
-      this.#noteRefusal(request, verdict);
+      if (!verdict.isTokenCheck) this.#noteRefusal(request, verdict);
       const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers[SUCCESSOR_HEADER]);
       return {
         ok: false,

@@ -80,6 +80,8 @@ export type HandshakeAuthResult =
       readonly reported?: PeerReportedMembers;
       /** The caller is an authenticated peer with another cluster id. */
       readonly isOtherCluster?: boolean;
+      /** The caller has the peer token but does not claim to be a node. `member` and `sync` check their token this way. */
+      readonly isTokenCheck?: boolean;
     };
 
 export interface HandshakeAuthConfig {
@@ -203,6 +205,8 @@ export class HandshakeAuthenticator {
     const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
     const members = this.#members;
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
+    if (name === undefined && headers[PEER_HANDSHAKE_HEADERS.cluster] === undefined)
+      return { ...refuse(403, 'the peer token is only for nodes; use the client or admin token'), isTokenCheck: true };
     const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId)
       return { ...refuse(403, 'a peer of another cluster'), isOtherCluster: flaw === null };
