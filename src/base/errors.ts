@@ -12,7 +12,7 @@ export const RPC_ERRORS = {
   INVALID_PARAMS: { code: -32602, outcome: 'definite', message: 'The parameters are not valid for this method.' },
   INTERNAL: { code: -32603, outcome: 'unknown', message: "Internal error; see the node's log for details." },
   NOT_LEADER: { code: -32001, outcome: 'definite', message: 'This node is not the leader.' },
-  OVERLOADED: { code: -32002, outcome: 'definite', message: 'Too many requests are waiting; try again after retryAfterMs.' },
+  OVERLOADED: { code: -32002, outcome: 'definite', message: 'Too many requests are waiting.' },
   UNKNOWN_OUTCOME: { code: -32003, outcome: 'unknown', message: 'No answer in time; the operation may have been applied.' },
   NO_QUORUM: { code: -32004, outcome: 'definite', message: 'No leader with a majority is reachable; nothing was proposed.' },
   TOO_LARGE: { code: -32005, outcome: 'definite', message: 'A key, a value or a frame is over its limit.' },

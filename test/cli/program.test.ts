@@ -309,13 +309,21 @@ describe('one-shots', () => {
     expect(JSON.parse(json.out)).toMatchObject({ error: { kind: 'NO_QUORUM', outcome: 'definite' } });
   });
 
+  it('explain an overload without blaming the caller', async () => {
+    const cluster = fakeCluster();
+    cluster.failWith = new RpcError('OVERLOADED');
+    const { err } = await cli(['put', 'k', 'v'], { cluster });
+    expect(err).toContain('clients shows');
+    expect(err).not.toMatch(/retryAfterMs|send fewer/);
+  });
+
   it('reach faults and the cluster', async () => {
     const cluster = fakeCluster(clusterStatusOf(5, { leader: 'n3' }));
     await cli(['fault', 'kill', 'leader', '--for', '10s'], { cluster });
     await cli(['fault', 'partition', 'n1,n2', '/', 'n3,n4,n5'], { cluster });
     await cli(['fault', 'link', 'n1', 'n2', '--drop', '0.5', '--both'], { cluster });
     await cli(['fault', 'heal'], { cluster });
-    await cli(['transfer', 'n1'], { cluster });
+    await cli(['elect', 'n1'], { cluster });
     expect(cluster.actions).toMatchObject([
       { type: 'kill', nodes: ['n3'], forMs: 10_000 },
       {
@@ -327,7 +335,7 @@ describe('one-shots', () => {
       },
       { type: 'link', drop: 0.5, bothWays: true },
       { type: 'heal', fault: null },
-      { type: 'transfer', to: 'n1' },
+      { type: 'campaign', node: 'n1' },
     ]);
     expect((await cli(['fault', 'ls'], { cluster })).out).toBe('no faults are active\n');
     const status = JSON.parse((await cli(['status', '--json'], { cluster })).out);

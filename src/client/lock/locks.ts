@@ -41,6 +41,9 @@ export class ClaimTimeoutError extends SerializableError {
   override readonly name = 'TimeoutError';
 }
 
+/** The deadline expired before the cluster had said whether the name is free. */
+export class UnansweredClaimError extends ClaimTimeoutError {}
+
 /** A lock or leadership that this process holds until it releases or loses it. */
 export class OwnedName {
   readonly #claim: Claim;
@@ -171,10 +174,8 @@ export class Locks {
       if (stop.signal.reason !== timeout)
         throw stop.signal.aborted ? stop.signal.reason : asDefinite(error, `'${name}' was not granted in time.`);
       if (!hasDeadline) throw new RpcError('NO_QUORUM', { detail: `'${name}' was not granted within ${defaultMs} ms.` });
-      const why = wait.isQueued
-        ? `free within ${deadlineMs} ms`
-        : `granted within ${deadlineMs} ms: the cluster did not answer in time`;
-      throw new ClaimTimeoutError(`'${name}' was not ${why}`);
+      if (wait.isQueued) throw new ClaimTimeoutError(`'${name}' was not free within ${deadlineMs} ms`);
+      throw new UnansweredClaimError(`'${name}' was not granted within ${deadlineMs} ms: the cluster did not answer in time`);
     } finally {
       cancelTimer?.();
       stopListening();

@@ -15,10 +15,12 @@ export interface CommandErrorJson {
   };
 }
 
+export const NO_QUORUM_ADVICE = 'see doctor; a majority of nodes must run and reach each other';
+
 const ADVICE: Partial<Record<ErrorKind, string>> = {
-  NO_QUORUM: 'see doctor; a majority of nodes must run and reach each other',
+  NO_QUORUM: NO_QUORUM_ADVICE,
   NOT_LEADER: 'see status, or try again in a moment',
-  OVERLOADED: 'send fewer requests at once, or try again in a moment',
+  OVERLOADED: 'try again in a moment; clients shows where the load comes from',
   UNAUTHENTICATED: 'check the token file of the cluster',
   FORBIDDEN: 'this needs the admin token of the cluster',
   STORAGE_FULL: 'free space on the disk of the leader: writes then continue',
@@ -55,13 +57,13 @@ const CHECK_MEMBERS = 'see member ls, and repeat the command';
  * is never reported as unknown. `diagnosis` replaces the general advice.
  */
 export function commandResultFromError(error: unknown, changes: boolean, diagnosis: string | null = null): CommandResult {
-  if (error instanceof UsageError) return failure('USAGE', 'definite', error.message, error.next, 2);
+  if (error instanceof UsageError) return failedResult('USAGE', 'definite', error.message, error.next, 2);
   if (!(error instanceof RpcError)) {
-    return failure('FAILED', 'definite', errorMessageOf(error), null, 1);
+    return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
   if (error.outcome === 'unknown' && changes) {
     const text = errorText(error);
-    if (error.data.reason === 'member-change') return failure(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
+    if (error.data.reason === 'member-change') return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
     const message = text.includes('may have been applied')
       ? text
       : `${text} It may have been applied, or may still be applied later.`;
@@ -69,13 +71,13 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
       error.data.reason === 'no-session'
         ? READ_FIRST
         : `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
-    return failure(error.kind, 'unknown', message, diagnosis === null ? first : `${first}. ${diagnosis}`, 4);
+    return failedResult(error.kind, 'unknown', message, diagnosis === null ? first : `${first}. ${diagnosis}`, 4);
   }
   const outcome = changes ? error.outcome : 'definite';
   const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
   const reason = error.data.reason ?? '';
   const next = Object.hasOwn(ADVICE_BY_REASON, reason) ? (ADVICE_BY_REASON[reason] ?? null) : (ADVICE[error.kind] ?? null);
-  return failure(
+  return failedResult(
     error.kind,
     outcome,
     message,
@@ -98,7 +100,7 @@ function errorText(error: RpcError): string {
   return /[.!?]$/.test(detail) ? detail : `${detail}.`;
 }
 
-function failure(
+export function failedResult(
   kind: CommandErrorJson['error']['kind'],
   outcome: 'definite' | 'unknown',
   message: string,

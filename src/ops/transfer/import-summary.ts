@@ -24,6 +24,7 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   const { importer, tally, reader, start, elapsedMs } = result;
   const { imported, failure, position } = importer;
   const failed = failure === null ? null : commandResultFromError(failure, true);
+  const error = failed && failureOf(failed);
   const complete = !importer.stopped && tally.stoppedBy === null;
   const rate = (imported / elapsedMs) * 1_000;
   const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
@@ -37,14 +38,17 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
     format: reader.format,
     seconds: elapsedMs / 1_000,
     rate: Math.round(rate),
-    ...(failed === null ? {} : Object(failed.json)),
+    ...(error && { error: error.outcome === 'unknown' ? { ...error, next: 'repeat the import' } : error }),
   });
   if (!complete) io.err.write(`${escapeForTerminal(stopText(result))}\n`);
   return failed?.exit ?? (complete ? 0 : 1);
 }
 
 function describeError({ message, next, outcome }: CommandErrorJson['error']): string {
-  return `${outcome === 'unknown' ? '(unknown) ' : ''}${message.replace(/\.$/, '')}${next === null ? '' : ` (${next})`}`;
+  const text = message.replace(/\.$/, '');
+  // The advice for an unknown outcome is about a single write, and does not fit an import.
+  if (outcome === 'unknown') return `(unknown) ${text}`;
+  return next === null ? text : `${text} (${next})`;
 }
 
 /** Says where and why an incomplete import stopped, how many records it imported, and how to continue. */

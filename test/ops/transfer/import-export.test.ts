@@ -168,6 +168,15 @@ describe('import', () => {
     expect(cluster.store.size).toBe(0);
   });
 
+  it('advises only the same command after a write with an unknown outcome', async () => {
+    const cluster = fakeCluster();
+    vi.spyOn(cluster.kv, 'put').mockRejectedValue(new RpcError('UNKNOWN_OUTCOME'));
+    const run = await cli(['import', file('a.tsv', 'a\t1\n'), '--json'], { cluster, env: env() });
+    expect(run).toMatchObject({ exit: 4, err: expect.stringMatching(/\(unknown\) .*the same command continues/) });
+    expect(run.err).not.toContain('read the key');
+    expect(JSON.parse(run.out).error).toMatchObject({ outcome: 'unknown', next: 'repeat the import' });
+  });
+
   it('does not report the writes that Ctrl-C cancels as a failure to look into', async () => {
     const cluster = fakeCluster();
     vi.spyOn(cluster.kv, 'put').mockImplementation(async () => {

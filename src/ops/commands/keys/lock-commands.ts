@@ -9,13 +9,13 @@ import { pause } from '../../../base/wait.ts';
 import { LeaseLostError } from '../../../client/kept-leases.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { listClaims } from '../../../client/lock/claim.ts';
-import { ClaimTimeoutError, Locks, type OwnedName } from '../../../client/lock/locks.ts';
+import { ClaimTimeoutError, Locks, type OwnedName, UnansweredClaimError } from '../../../client/lock/locks.ts';
 import { type ElectionWinner, NameElection } from '../../../client/lock/name-election.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
-import { commandResultFromError } from '../failure.ts';
+import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { fetchClusterLeases, readHeldLocksAndElections } from './read-leases.ts';
 import { noteReadablePart } from './readable-part.ts';
@@ -119,7 +119,8 @@ async function ownName(
     waiting.abort();
     return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
   } catch (error) {
-    if (context.signal.aborted) return { lines: [`(stopped) ${name} was not free`], json: { owned: false }, exit: 1 };
+    if (context.signal.aborted) return { lines: [`(stopped) ${name} was not acquired`], json: { owned: false }, exit: 1 };
+    if (error instanceof UnansweredClaimError) return failedResult('FAILED', 'definite', error.message, NO_QUORUM_ADVICE, 4);
     const owner = args.flags.try && error instanceof ClaimTimeoutError ? await findOwner(store, name) : null;
     if (owner !== null) return { ...commandResultFromError(new Error(`'${name}' is held by ${owner}`), false), exit: 4 };
     if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)

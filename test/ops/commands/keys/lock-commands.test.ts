@@ -61,8 +61,22 @@ describe('lock', () => {
     const result = await runShellLine('lock jobs --deadline 20ms', contextOf(cluster));
     expect(result).toMatchObject({
       exit: 4,
-      lines: ["(error) 'jobs' was not granted within 20 ms: the cluster did not answer in time"],
+      lines: [
+        "(error) 'jobs' was not granted within 20 ms: the cluster did not answer in time",
+        expect.stringContaining('see doctor'),
+      ],
     });
+  });
+
+  it.each(['lock jobs', 'claim jobs me'])('does not call the name taken when Ctrl-C stops %s', async (line) => {
+    const cluster = quietCluster();
+    const stop = new AbortController();
+    cluster.kv.grantLease = async () => {
+      stop.abort();
+      throw stop.signal.reason;
+    };
+    const result = await runShellLine(line, contextOf(cluster, { signal: stop.signal }));
+    expect(result).toMatchObject({ exit: 1, json: { owned: false }, lines: ['(stopped) jobs was not acquired'] });
   });
 
   it('gives up waiting in time, and says which claim it waited for', async () => {
