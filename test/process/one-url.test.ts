@@ -90,8 +90,8 @@ describe('a command with --url', () => {
       return out + err;
     };
     expect(await run('client')).toContain('--token-file admin.token');
-    expect(await run('admin')).toContain(`to transfer leadership to ${to}`);
+    expect(await run('admin')).toContain(`to transfer leadership to ${to}\n${to} is now the leader`);
     const client = await cluster.client();
-    await until(async () => ((await client.status(asNodeId(to))).role === 'leader' ? true : null));
+    expect((await client.status(asNodeId(to))).role).toBe('leader');
   });
 });

@@ -211,6 +211,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly review?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandReview | null>;
   /** The call as a cluster action, whose consequence can be predicted. Null: `run` handles this call. */
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
+  /** On the command line, waits until the accepted action has taken effect, so that a script can rely on the exit code. */
+  readonly awaitEffect?: (context: CommandContext, action: ClusterAction, accepted: CommandResult) => Promise<CommandResult>;
   /** The result of a call that needs no cluster; null for other calls. */
   readonly withoutCluster?: (args: CommandArgs<F>) => CommandResult | null;
   /** Absent if `action` handles every call. The commands in program-commands.ts have none either. */

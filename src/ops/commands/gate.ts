@@ -96,7 +96,11 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       reviewed = undefined;
       if (planned !== undefined) return await planned();
       const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
-      if (action !== null) return await runAction(driver, action, context.clusterFlags, { signal: context.signal, onProgress });
+      if (action !== null) {
+        const result = await runAction(driver, action, context.clusterFlags, { signal: context.signal, onProgress });
+        const isCommandLine = context.clusterFlags !== undefined;
+        return isCommandLine && spec.awaitEffect ? await spec.awaitEffect(context, action, result) : result;
+      }
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {

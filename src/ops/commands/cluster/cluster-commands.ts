@@ -5,6 +5,7 @@ import { type CommandParamSpec, type CommandSpec, defineCommand } from '../comma
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
 import { parseNodeSet, parseSingleNodeId } from '../node-set.ts';
 import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus } from '../status-report.ts';
+import { awaitTransfer } from './await-transfer.ts';
 
 const REFRESH_MS = 1_000;
 const NODE: CommandParamSpec = { name: 'node', kind: 'node', summary: 'a node: n2, or random', required: true };
@@ -58,6 +59,8 @@ const transfer = defineCommand({
     type: 'transfer',
     to: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
   }),
+  awaitEffect: async (context, action, accepted) =>
+    action.type === 'transfer' ? awaitTransfer(context, action.to, accepted) : accepted,
 });
 
 const elect = defineCommand({
