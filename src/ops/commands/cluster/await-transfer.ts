@@ -35,7 +35,7 @@ export async function awaitTransfer(context: CommandContext, to: NodeId, accepte
   const command = (name: string): string => formatRemedy([runCommand(name)], remedyTargetOf(context));
   if (end === null) {
     const message = `No node has reported ${to} as the leader yet. The transfer may still succeed.`;
-    return failedResult('FAILED', 'unknown', message, `check which node leads: ${command('status')}`, 1);
+    return failedResult('FAILED', 'unknown', message, `check which node leads: ${command('status')}`, 4);
   }
   const fail = (cause: string, next: string): CommandResult =>
     failedResult('FAILED', 'definite', `The transfer failed because ${cause}. ${end.id} is the leader.`, next, 1);

@@ -78,12 +78,12 @@ it.each([
   ['no node answers', ledBy('n2', {}, ['n1', 'n2', 'n3'])],
   ['the transfer stays pending', ledBy('n1', { transferTo: n2 })],
 ])('reports an unknown outcome if %s', async (_, end) => {
-  expect(await transfer(end)).toMatchObject({ exit: 1, json: { error: { outcome: 'unknown' } } });
+  expect(await transfer(end)).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } } });
 });
 
 it('stops waiting at Ctrl-C', async () => {
   const result = await transfer(ledBy('n2'), { clusterFlags: [], signal: AbortSignal.abort() });
-  expect(result).toMatchObject({ exit: 1, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
+  expect(result).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
 });
 
 it('does not wait at a prompt', async () => {
