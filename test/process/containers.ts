@@ -59,12 +59,13 @@ export class Containers {
   }
 
   /** Forwards each port from the desk's loopback address to a machine, as a container engine and kubectl do. */
-  forward(machines: Readonly<Record<number, string>>): Promise<void> {
+  async forward(machines: Readonly<Record<number, string>>): Promise<void> {
     const servers = Object.entries(machines).map(([port, machine]) => {
       const relay = `stream.pipeline(near, net.connect(${port}, '${this.network.address(machine)}'), near, () => {})`;
-      return `net.createServer((near) => ${relay}).listen(${port}, '127.0.0.1');`;
+      return `net.createServer((near) => ${relay}).listen(${port}, '127.0.0.1', () => console.error('forwarding ${port}'));`;
     });
-    return this.start({ ...this.desk, command: ['node', '-e', servers.join('')] });
+    await this.start({ ...this.desk, command: ['node', '-e', servers.join('')] });
+    for (const port of Object.keys(machines)) await untilSuccess(async () => expect(this.log).toContain(`forwarding ${port}`));
   }
 
   /** Returns the path of a folder, which is created with this owner and mode if it is new. */

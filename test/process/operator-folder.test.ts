@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { findFreePorts, reservePorts } from '../../src/ops/cluster/files/ports.ts';
+import { changeRemoteClusterMembers } from '../../src/ops/cluster/members/remote-members.ts';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import { type RunningNode, startNodeInThisProcess } from '../../src/store/node/start-node.ts';
 import { runCommand } from './run-command.ts';
@@ -202,4 +203,19 @@ it('syncs through a forwarded port, and keeps that address out of the folder', a
   expect(json('prod/access.json').members).toEqual([{ id: 'n1', url: `wss://${second}/` }]);
   expect((await prod(`sync --url ws://${first}`)).err).toContain('only over TLS');
   expect((await prod(`sync --offline --url ${tunnel}`)).err).toContain('asks no node');
+});
+
+it('changes the members through a forwarded port, also if a member behind the relay answers first', async () => {
+  const tunnel = `wss://${first}/`;
+  await prod(`member update n1=${second}`);
+  const { clusterId } = json('prod/access.json');
+  const admin = vi.fn(async (id: string) => (id === 'n2' ? { clusterId } : new Promise(() => {})));
+  const nodes = () => [
+    { id: 'n1', url: tunnel },
+    { id: 'n2', url: `wss://${second}/` },
+  ];
+  const control = { admin: { admin }, nodes, operatorDir: at('prod'), entryUrls: [tunnel], routeOf: () => ({ via: 'n1' }) };
+  const address = { host: '127.0.0.1', port: ports.basePort + 1 };
+  const result = await changeRemoteClusterMembers(control as never, { type: 'add-member', node: 'n1', address } as never);
+  expect(result.text).toContain('n1 may join');
 });

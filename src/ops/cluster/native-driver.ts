@@ -63,6 +63,7 @@ export interface RemoteDriverOptions {
   /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
   readonly ownNode?: OwnNode | undefined;
+  readonly entryUrls?: readonly string[];
   readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
   /** Resolves with whether the latest attempt to reach a member through another one has connected. */
   readonly awaitRelay?: (id: NodeId) => Promise<boolean>;

@@ -193,6 +193,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
       admin,
       operatorDir: options.operatorDir ?? null,
       ownNode,
+      entryUrls: found.map(({ url }) => url),
       routeOf: (id) => routes.routeOf(id),
       awaitRelay: (id) => routes.awaitRelay(id),
     },

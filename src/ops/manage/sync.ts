@@ -63,7 +63,5 @@ function folderOf({ cluster }: CliCommandInvocation['globals']): string {
 
 function parseContact(text: string): Contact {
   const [machine] = text.includes('=') ? parseMachineAddresses([text]) : [];
-  return machine === undefined
-    ? { id: text, url: null }
-    : { id: machine.id, url: remoteNodeWebSocketUrl(machine), isOwnUrl: true };
+  return machine === undefined ? { id: text, url: null } : { id: machine.id, url: remoteNodeWebSocketUrl(machine) };
 }

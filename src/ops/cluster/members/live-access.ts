@@ -21,12 +21,13 @@ const REQUEST_MS = 3_000;
 const ELECTION_WAIT_MS = 15_000;
 const RETRY_MS = 200;
 
+/** A node that the operator has named, with its own address if that was given too. */
 export interface Contact {
   readonly id: string;
   readonly url: string | null;
-  /** Whether the operator gave `url` as the node's address. Otherwise it may be a tunnel. */
-  readonly isOwnUrl?: boolean;
 }
+
+type ClusterChoice = Contact | { readonly clusterId: string } | null;
 
 export interface LiveAccess {
   readonly access: ConnectionConfig;
@@ -42,22 +43,22 @@ interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
 
 /**
  * Returns `access.json` with the leader's cluster id and members, and the statuses of the nodes that answer.
- * `from` selects the cluster of one node. `tunnels` are further URLs to ask, which never become a member's address.
+ * `from` selects one cluster. `tunnels` are further URLs to ask, which never become a member's address.
  * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
  */
 export async function readLiveAccess(
   dir: string,
-  from: Contact | null = null,
+  from: ClusterChoice = null,
   tunnels: readonly string[] = [],
 ): Promise<LiveAccess> {
   const access = await readConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
-  const urls = [...(from?.url == null ? [] : [from.url]), ...listed];
+  const urls = from !== null && 'url' in from && from.url !== null ? [from.url, ...listed] : listed;
   let responses: readonly NodeResponse[] = [];
   const findLeader = async (): Promise<NodeResponse | null> => {
     responses = selectCluster(dir, await survey(dir, [...tunnels, ...urls], access), from);
     const [leader] = responses.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
-    return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, from?.isOwnUrl ? urls : listed) };
+    return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, urls) };
   };
   const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
@@ -138,7 +139,8 @@ async function queryNode(dir: string, url: string, access: ConnectionConfig): Pr
   }
 }
 
-function selectCluster(dir: string, responses: readonly NodeResponse[], from: Contact | null): readonly NodeResponse[] {
+function selectCluster(dir: string, responses: readonly NodeResponse[], from: ClusterChoice): readonly NodeResponse[] {
+  if (from !== null && 'clusterId' in from) return responses.filter(({ clusterId }) => clusterId === from.clusterId);
   const node = from?.id;
   const isContact = ({ status, url }: NodeResponse): boolean => status.id === node && url === (from?.url ?? url);
   const clusters = [...Map.groupBy(responses, ({ clusterId }) => clusterId).values()];

@@ -10,7 +10,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { nextMemberId, podOf } from '../deployment/pod-names.ts';
-import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
+import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress, NodeRoute } from '../driver.ts';
 import type { UpdateOptions } from '../files/folder-update.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';
@@ -24,6 +24,9 @@ export interface RemoteChangeOptions {
   /** The operator's folder, in which folders for new members are created; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
   readonly nodes: () => readonly { readonly id: NodeId; readonly url: string }[];
+  /** The named URLs at which a node has answered. They may be forwarded ports, or a load balancer. */
+  readonly entryUrls?: readonly string[];
+  readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
 }
 
 type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
@@ -168,7 +171,8 @@ async function change(
     return { members, notes: [] };
   }
   const { planFolderUpdate } = await import('../files/folder-update.ts');
-  const { access, statuses } = await readLiveAccess(dir, await findContact(control, dir));
+  const { clusterId, urls } = await findCluster(control, dir);
+  const { access, statuses } = await readLiveAccess(dir, { clusterId }, urls);
   const { members, send } = plan(access.members);
   const { notes, write } = await planFolderUpdate(
     dir,
@@ -195,13 +199,16 @@ async function findRetireCommands(dir: string | null, member: Members[number] | 
   return deployment === null ? [] : [retireCommand(deployment, dir, machineOf(member))];
 }
 
-/** Returns a running node of the cluster that is to change. Throws if `dir` is the folder of another cluster. */
-async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): Promise<Members[number]> {
+/** Returns the cluster that is to change, and URLs that reach it from here. Throws if `dir` is the folder of another cluster. */
+async function findCluster(
+  { admin, entryUrls = [], nodes, routeOf }: RemoteChangeOptions,
+  dir: string,
+): Promise<{ readonly clusterId: string; readonly urls: readonly string[] }> {
   const answered = new AbortController();
   const query = async ({
     id,
     url,
-  }: ReturnType<typeof nodes>[number]): Promise<Members[number] & { clusterId?: string; configuredId?: string }> => ({
+  }: ReturnType<typeof nodes>[number]): Promise<{ id: NodeId; url: string; clusterId?: string; configuredId?: string }> => ({
     ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: REQUEST_MS, signal: answered.signal })),
     id,
     url,
@@ -218,7 +225,8 @@ async function findContact({ admin, nodes }: RemoteChangeOptions, dir: string): 
   answered.abort();
   // After `recover`, a node of the folder answers with a new id.
   const isRecovered = nodes().some((node) => access.members.some((member) => member.id === node.id && member.url === node.url));
-  if (configuredId === access.clusterId || isRecovered) return { id, url };
+  const isRelayed = routeOf?.(id) !== undefined;
+  if (configuredId === access.clusterId || isRecovered) return { clusterId, urls: isRelayed ? entryUrls : [...entryUrls, url] };
   throw new ClusterError(`${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`);
 }
 
