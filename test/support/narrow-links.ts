@@ -10,6 +10,7 @@ import type { SimNode } from '../../src/lab/sim/machine/node.ts';
 interface World {
   readonly kv: ClusterClient;
   readonly connect: (options?: Partial<ClientOptions>) => ClusterClient;
+  readonly machine: ClientMachine;
   readonly cluster: SimCluster;
   readonly leader: SimNode;
   readonly followers: readonly SimNode[];
@@ -46,7 +47,16 @@ export async function onLinks(bytesPerMs: number | null, test: (world: World) =>
     await pause(200);
     errors.length = 0;
     const leader = cluster.leader() ?? expect.fail('there is no leader');
-    await test({ kv, connect, cluster, leader, followers: cluster.voters.filter((node) => node !== leader), pause, errors });
+    await test({
+      kv,
+      connect,
+      machine,
+      cluster,
+      leader,
+      followers: cluster.voters.filter((node) => node !== leader),
+      pause,
+      errors,
+    });
   });
   void Promise.allSettled([ended]).then(() => {
     hasEnded = true;

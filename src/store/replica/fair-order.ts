@@ -1,5 +1,5 @@
 /**
- * Orders the writes that wait for room on a leader's links, so that each client gets an equal share of the bytes. This is
+ * Orders the writes that wait for room on a node's links, so that each client gets an equal share of the bytes. This is
  * start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
  * The virtual time is how much a client could have written with its share. Each write starts at the time when the client's earlier
@@ -19,7 +19,7 @@ export class FairOrder {
   readonly #writeCounts = new Map<Write['client'], number>();
 
   sort<T extends Write>(writes: readonly T[]): readonly T[] {
-    for (const [client, end] of this.#ends) if (end <= this.#time) this.#ends.delete(client);
+    this.#forgetPastEnds();
     this.#writeCounts.clear();
     const ends = new Map(this.#ends);
     const timed: { readonly write: T; readonly start: number }[] = [];
@@ -36,6 +36,19 @@ export class FairOrder {
     return timed.sort((one, other) => one.start - other.start).map(({ write }) => write);
   }
 
+  /** For a caller that keeps a queue for each client: returns the one whose turn it is. Of equal ones, it returns the first. */
+  next<T extends Write['client']>(clients: Iterable<T>): T | undefined {
+    this.#forgetPastEnds();
+    this.#shareCount = this.#ends.size + 1;
+    let earliest: { readonly client: T; readonly start: number } | undefined;
+    for (const client of clients) {
+      if (!this.#ends.has(client)) this.#shareCount += 1;
+      const start = this.#ends.get(client) ?? this.#time;
+      if (earliest === undefined || start < earliest.start) earliest = { client, start };
+    }
+    return earliest?.client;
+  }
+
   /** Whether the client had only one write at the last `sort`. */
   hasOneWrite(client: Write['client']): boolean {
     return this.#writeCounts.get(client) === 1;
@@ -46,5 +59,9 @@ export class FairOrder {
     const start = Math.max(this.#time, this.#ends.get(client) ?? 0);
     this.#ends.set(client, start + units);
     this.#time = Math.max(start, this.#time + units / this.#shareCount);
+  }
+
+  #forgetPastEnds(): void {
+    for (const [client, end] of this.#ends) if (end <= this.#time) this.#ends.delete(client);
   }
 }

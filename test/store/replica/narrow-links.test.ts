@@ -111,6 +111,18 @@ describe('beside a client that fills the links and has a long deadline', () => {
     }),
   );
 
+  it('new clients get their writes through the same follower', () =>
+    onLinks(BYTES_PER_MS, async ({ connect, followers, leader, machine, pause }) => {
+      machine.blockedNode = leader.id;
+      const endpoints = machine.endpoints.filter(({ id }) => id === followers[0]?.id);
+      keepWriting(connect({ endpoints }), 'bulk', 100);
+      await pause(3_000);
+      for (const transferMs of [0, 20, 100, 200, 500])
+        await expect(connect({ endpoints }).put('other', valueFor(transferMs), { deadlineMs: 10_000 })).resolves.toHaveProperty(
+          'revision',
+        );
+    }));
+
   it('a client with fewer writes in flight gets the same share', () =>
     onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
       const [many, few] = [keepWriting(kv, 'many', 100), keepWriting(connect(), 'few', 30)];

@@ -5,6 +5,7 @@ import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { RpcMethodParams } from '../../wire/methods.ts';
 import { connectRpcSocket, type DialHost, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -62,7 +63,13 @@ export class Forwarder {
     const reply =
       writer === undefined
         ? socket.request(method, params, leftMs())
-        : this.#windowOf(socket).run(writer, estimateJsonUnits(params), leftMs(), sendWrite);
+        : this.#windowOf(socket).run({
+            writer,
+            units: estimateJsonUnits(params),
+            deadline: until,
+            followsOthers: followsOthers(params),
+            send: sendWrite,
+          });
     // A refusal travels over the same link as a result.
     await Promise.allSettled([reply]);
     const back = fate(leader.id, self);
@@ -101,6 +108,12 @@ export class Forwarder {
     opening.catch(forget);
     return opening;
   }
+}
+
+/** A batch counts by its first write, since the others may follow that one. */
+function followsOthers(params: object): boolean {
+  const { writes } = params as Partial<RpcMethodParams<'kv.batch'>>;
+  return Object.hasOwn(writes?.[0]?.params ?? params, 'after');
 }
 
 /** Simulates that a link fault dropped a forwarded call: the caller gets no response until its deadline. */

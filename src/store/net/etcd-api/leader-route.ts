@@ -6,6 +6,7 @@ import type { ResponseHeader, TxnRequest } from '../../etcd-proto/generated/mess
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf } from '../../etcd-proto/services.ts';
 import { parseRpcResult } from '../../wire/check.ts';
+import { LARGE_UNITS } from '../api/forward-window.ts';
 import { LeaderCallRouter } from '../api/leader-call.ts';
 import type { NodeKvService } from '../api/service.ts';
 import { type Call, checkWanted, timeLeftMs } from './call.ts';
@@ -37,7 +38,9 @@ export class LeaderRoute {
           if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs, writer);
           const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
           const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
-          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs, writer);
+          // etcd promises no order within a connection, so a small write need not wait behind its large ones.
+          const queue = writer !== undefined && encoded.length < LARGE_UNITS ? {} : writer;
+          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs, queue);
         },
       },
       realClock,
@@ -72,7 +75,7 @@ export class LeaderRoute {
     const work = prepareLeaderCall(method, request);
     const runHere = (leftMs: number): Promise<Response> => work(this.#service, leftMs, { connection: call.connection });
     await this.begin();
-    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, runHere));
+    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, runHere, call.connection));
   }
 
   /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
@@ -98,12 +101,14 @@ export class LeaderRoute {
     effect: 'read' | 'write',
     deadlineMs: number,
     runHere: (deadlineMs: number) => Promise<Response>,
+    connection?: object,
   ): Promise<Response> {
     let local: Response | null = null;
     const params = { method, request, deadlineMs, forward: true };
-    const result = await this.#router.run('etcd.call', params, effect, async (leftMs) => {
+    const keepLocal = async (leftMs: number): Promise<void> => {
       local = await runHere(leftMs);
-    });
+    };
+    const result = await this.#router.run('etcd.call', params, effect, keepLocal, connection);
     if (local !== null) return local;
     const { code, response } = parseRpcResult('etcd.call', result);
     if (code !== 0) throw new EtcdError(code, response);

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
 import type { Call } from '../../../../src/store/net/etcd-api/call.ts';
@@ -17,4 +17,22 @@ it('answers a forwarded write once the follower has applied it, although a read 
   const call = { expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as Call;
   await route.call('Put', requestDeserialize(requestSerialize({ key: Buffer.from('k') })), 'write', call);
   expect(service.peek().revision).toBe(2);
+});
+
+it('lets the large writes of a connection share their turns at a follower, but not its small ones', async () => {
+  const service = new FakeService(asNodeId('n2'));
+  service.apply({ type: 'put', key: 'k', value: '', request: null });
+  service.known = { id: asNodeId('n1'), url: 'ws://n1' };
+  const { requestDeserialize, requestSerialize } = grpcMethod('Put');
+  const forward = vi.fn(async (..._args: unknown[]) => ({ code: 0, response: '' }));
+  const route = new LeaderRoute({ self: service.id, service, forwarder: { call: forward } });
+  const call = { connection: {}, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as Call;
+  for (const bytes of [50_000, 10])
+    await route.call(
+      'Put',
+      requestDeserialize(requestSerialize({ key: Buffer.from('k'), value: Buffer.alloc(bytes) })),
+      'write',
+      call,
+    );
+  expect(forward.mock.calls.map((args) => args.at(-1) === call.connection)).toEqual([true, false]);
 });
