@@ -64,6 +64,8 @@ export interface ClientOptions {
   readonly runtime?: Runtime;
   /** @internal For lessons, whose logs must match the Raft paper. A write is then not repeated once it may have been applied. */
   readonly opensNoSession?: boolean;
+  /** @internal How many writes may be unfinished. The simulator lowers it for nodes that keep fewer replies than real ones. */
+  readonly sessionWindow?: number | undefined;
 }
 
 interface Subscription {
@@ -137,6 +139,7 @@ export class ClusterClient extends KvClient {
       caller: this.#caller,
       deadlineOf: (call) => this.#deadline(call),
       failures: () => this.#finder.failures,
+      sessionWindow: options.sessionWindow,
     });
     this.#defaultDeadlineMs = options.defaultDeadlineMs ?? LIMITS.requestDeadlineMs;
     this.#locks = new Locks(this, this.#defaultDeadlineMs);

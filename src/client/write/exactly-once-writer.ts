@@ -25,6 +25,7 @@ export interface WriterOptions {
   readonly deadlineOf: (options: CallOptions) => ClientDeadline;
   /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
   readonly failures: () => readonly string[];
+  readonly sessionWindow?: number | undefined;
 }
 
 const USE_RETRY = 'Call retry() of the error that the write has thrown.';
@@ -39,7 +40,7 @@ export class ExactlyOnceWriter {
   #pendingCount = 0;
   #idle: PromiseWithResolvers<void> | null = null;
 
-  constructor({ caller, deadlineOf, failures, runtime }: WriterOptions) {
+  constructor({ caller, deadlineOf, failures, runtime, sessionWindow }: WriterOptions) {
     const inDoubt = new Set<SessionWrite>();
     const cancelAll = (): void => {
       for (const write of inDoubt) write.startCancel();
@@ -48,6 +49,7 @@ export class ExactlyOnceWriter {
       () => this.#openSession(),
       cancelAll,
       () => caller.isClosed,
+      sessionWindow,
     );
     const [order, window] = [new WriteOrder(), new WriteWindow()];
     const problems = (): readonly string[] => {

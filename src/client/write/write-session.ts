@@ -12,7 +12,7 @@ export class ClientWriteSession {
   readonly #open: () => Promise<number>;
   readonly #isClosed: () => boolean;
   readonly #onFull: () => void;
-  readonly #numbers = new SessionNumbers();
+  readonly #numbers: SessionNumbers;
   #opening: Promise<void> | null = null;
   readonly #waiting: (() => void)[] = [];
 
@@ -20,7 +20,8 @@ export class ClientWriteSession {
    * `open` requests a new write session and resolves to its id, within its own deadline. `onFull` is called when a write
    * waits for a sequence number.
    */
-  constructor(open: () => Promise<number>, onFull: () => void, isClosed: () => boolean) {
+  constructor(open: () => Promise<number>, onFull: () => void, isClosed: () => boolean, window?: number) {
+    this.#numbers = new SessionNumbers(window);
     this.#isClosed = isClosed;
     this.#open = open;
     this.#onFull = onFull;

@@ -15,8 +15,6 @@
  * - A client gets time to learn the members before the only voter that it knows is paused (run.ts). It has no other address.
  * - After the healing, calls have deadlines of 1.5 s (clients/sim-caller.ts). The shortest drawn ones are below a round trip.
  * - A session may expire in a seed with small sessions (invariant-monitor.ts). Its table cannot hold all clients or replies.
- * - A write that such a session has crowded out may be overtaken (clients/bursts/check-order.ts). The session has forgotten whether
- *   it was applied. The client's window is half of the shipped size, so no real session overflows.
  * - A due snapshot may wait while its node has no leader or repairs its log (snapshot-monitor.ts). Its members may be uncertain.
  * - History may be shorter after a disk error or beside an older release (invariant-monitor.ts). Its file is lost, or the
  *   other node cannot read it.

@@ -166,7 +166,8 @@ class Simulation {
     const programs = { cluster, random: random.fork('programs'), slowdown: this.#slowdown, note };
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
     this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
-    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), note) : null;
+    const { sessionReplies } = options.memberLimits.sessionLimits;
+    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), sessionReplies, note) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
   }
 

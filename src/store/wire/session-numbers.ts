@@ -25,7 +25,12 @@ interface Session {
 }
 
 export class SessionNumbers {
+  readonly #window: number;
   #session: Session | null = null;
+
+  constructor(window = WINDOW) {
+    this.#window = window;
+  }
 
   get isOpen(): boolean {
     return this.#session !== null;
@@ -33,7 +38,7 @@ export class SessionNumbers {
 
   /** How many more writes may begin before the oldest unfinished one ends. */
   get room(): number {
-    return this.#session === null ? 0 : WINDOW - (this.#session.last - this.#session.acknowledged);
+    return this.#session === null ? 0 : this.#window - (this.#session.last - this.#session.acknowledged);
   }
 
   /** The first write gets the number after `last`. */

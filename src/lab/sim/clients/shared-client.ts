@@ -5,7 +5,7 @@ import type { NodeConnection } from '../../../client/connection.ts';
 import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../machine/disk.ts';
-import { ClientMachine } from './client-machine.ts';
+import { ClientMachine, type RequestTap } from './client-machine.ts';
 
 export interface InjectedSimClientBugs {
   readonly request?: (request: SessionRequestId) => SessionRequestId | null;
@@ -27,6 +27,7 @@ export interface SharedClientOptions {
   readonly burstMs?: number | undefined;
   /** Is added to all sequence numbers. */
   readonly sequenceBase: number;
+  readonly sessionWindow?: number;
   readonly plants: InjectedSimClientBugs;
 }
 
@@ -47,12 +48,13 @@ export class SharedClient {
   constructor(name: string, options: SharedClientOptions) {
     this.#options = options;
     this.machine = new ClientMachine(options.cluster, name, options.random.fork('client'));
-    this.kv = this.machine.connect((node, send) => (method, params, timeoutMs) => {
+    const tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
       if (method.startsWith('kv.') || method.startsWith('lease.')) this.#disturb(node);
       return 'sequence' in params
         ? this.#sendWrite(send, method, params as SessionRequestId, timeoutMs)
         : send(method, params, timeoutMs);
-    });
+    };
+    this.kv = this.machine.connect(tap, { sessionWindow: options.sessionWindow });
   }
 
   calm(): void {

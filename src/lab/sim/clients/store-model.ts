@@ -25,8 +25,6 @@ type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
 interface ModelSession {
   forgotten: number;
-  /** The highest number that was forgotten for lack of room, in a session of less than the shipped size. */
-  overflowedTo?: number;
   readonly replies: Map<number, KvCommandReply>;
 }
 
@@ -52,7 +50,6 @@ export class StoreModel {
   readonly #indexes = new Map<string, number>();
   /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
   readonly #revisions = new Map<string, Revision>();
-  readonly #crowdedOut = new Set<string>();
   readonly #effects = new Map<string, Revision>();
   readonly #valuesRepeat: boolean;
   readonly #limits: ClientSessionLimits;
@@ -95,11 +92,6 @@ export class StoreModel {
 
   effectOf(value: string): Revision | null {
     return this.#effects.get(value) ?? null;
-  }
-
-  /** Whether a small session has refused this write, because later writes had used up its room before the first attempt. */
-  wasCrowdedOut({ sequence, session }: SessionRequestId): boolean {
-    return this.#crowdedOut.has(`${session}/${sequence}`);
   }
 
   /** The index of the entry that has executed a write; null if none has. */
@@ -158,8 +150,6 @@ export class StoreModel {
     this.#sessions.delete(id);
     this.#sessions.set(id, session);
     this.#forget(session, acknowledged);
-    if (sequence <= (session.overflowedTo ?? 0) && !this.#indexes.has(`${id}/${sequence}`))
-      this.#crowdedOut.add(`${id}/${sequence}`);
     if (sequence <= session.forgotten) return EXPIRED;
     const known = session.replies.get(sequence);
     if (known !== undefined) return known;
@@ -168,9 +158,7 @@ export class StoreModel {
     const reply = this.#write(command);
     if (this.#revision !== before) this.#revisions.set(`${id}/${sequence}`, this.revision);
     session.replies.set(sequence, this.#remembers(reply) ? reply : EXPIRED);
-    if (session.replies.size <= this.#limits.sessionReplies) return reply;
-    this.#forget(session, Math.min(...session.replies.keys()));
-    if (this.#limits.sessionReplies < LIMITS.sessionReplies) session.overflowedTo = session.forgotten;
+    if (session.replies.size > this.#limits.sessionReplies) this.#forget(session, Math.min(...session.replies.keys()));
     return reply;
   }
 

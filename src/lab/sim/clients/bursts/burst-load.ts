@@ -41,7 +41,7 @@ export class BurstLoad {
   readonly #calm = new AbortController();
   #pending = 0;
 
-  constructor(cluster: SimCluster, random: RandomSource, note: (who: string, what: string) => void) {
+  constructor(cluster: SimCluster, random: RandomSource, sessionReplies: number, note: (who: string, what: string) => void) {
     this.#cluster = cluster;
     this.#random = random;
     this.#note = (what) => note('b1', what);
@@ -50,6 +50,8 @@ export class BurstLoad {
       random: random.fork('link'),
       strayShare: STRAY_SHARE,
       sequenceBase: 0,
+      // As in a real cluster, the client's window is half of the replies that its session keeps.
+      sessionWindow: Math.ceil(sessionReplies / 2),
       plants: {},
     });
     this.#repeat(BURST_GAP, async () => this.#startBurst());

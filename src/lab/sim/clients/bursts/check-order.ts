@@ -12,7 +12,7 @@ export interface CalledWrite extends BurstWrite {
 }
 
 /** `writes` are in the order of their calls. */
-export function checkOrder(writes: readonly CalledWrite[], model: Pick<StoreModel, 'revisionOf' | 'wasCrowdedOut'>): void {
+export function checkOrder(writes: readonly CalledWrite[], model: Pick<StoreModel, 'revisionOf'>): void {
   const applied: { readonly write: CalledWrite; readonly position: number }[] = [];
   for (const write of writes) {
     const position = positionOf(write, model);
@@ -22,7 +22,7 @@ export function checkOrder(writes: readonly CalledWrite[], model: Pick<StoreMode
       earlier: [overtaken?.write.action, overtaken?.position],
       later: [write.action, position],
     }));
-    if (!write.requests.some((request) => model.wasCrowdedOut(request))) applied.push({ write, position });
+    applied.push({ write, position });
   }
 }
 
