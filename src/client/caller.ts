@@ -275,6 +275,8 @@ class Attempts {
   readonly #refusedBy = new Set<NodeEndpoint>();
   #maybeApplied = false;
   #last: RpcError | null = null;
+  /** The follower that has left the last attempt unanswered, if there is one. */
+  #silentRelay: NodeEndpoint | null = null;
   readonly #pool: ConnectionPool;
   readonly #overloadPause: SharedPause;
   #pauseMs = FIRST_PAUSE_MS;
@@ -295,6 +297,7 @@ class Attempts {
     this.#tried.add(endpoint);
     const mayHaveArrived = outcome.type === 'silent' || outcome.error.outcome === 'unknown';
     if (this.#call.isUnrepeatable && mayHaveArrived) throw new RpcError('UNKNOWN_OUTCOME');
+    this.#silentRelay = mayHaveArrived && this.#finder.isRelay(endpoint) ? endpoint : null;
     if (outcome.type === 'silent') {
       this.#maybeApplied = true;
       return;
@@ -372,7 +375,9 @@ class Attempts {
     const reason = closed ? { reason: CLIENT_CLOSED } : {};
     // UNKNOWN_OUTCOME as the last error is not quoted: it only says that no response arrived, which the message reports anyway.
     const last = this.#last?.kind === 'UNKNOWN_OUTCOME' ? undefined : this.#last?.message;
-    const found = this.#finder.failures.join('; ');
+    const relay = this.#silentRelay?.id ?? this.#silentRelay?.url;
+    const held = relay === undefined ? [] : [`${relay}, which forwards the calls to the leader, has not answered in time`];
+    const found = [...held, ...this.#finder.failures].join('; ');
     // The NOT_LEADER error of a single node explains less than the result of asking all nodes for the leader.
     const problem = this.#last?.kind === 'NOT_LEADER' && found !== '' ? `${found}.` : (last ?? found);
     const detail = problem === '' ? '' : ` Last error: ${problem}`;

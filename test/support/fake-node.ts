@@ -63,7 +63,18 @@ export class FakeNode {
     const service = options.service ?? new FakeService(self);
     const { log = () => {} } = options;
     const fate = options.fate ?? (() => ({ delaysMs: [0] }));
-    const forwarder = new Forwarder({ self, token: TOKENS.client, peerToken: TOKENS.peer, tls: null, fate, log }, REAL_DIAL_HOST);
+    const forwarder = new Forwarder(
+      {
+        self,
+        token: TOKENS.client,
+        peerToken: TOKENS.peer,
+        tls: null,
+        fate,
+        currentLeader: () => service.leader()?.id ?? null,
+        log,
+      },
+      REAL_DIAL_HOST,
+    );
     const handlers =
       options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder, clock: realClock });
     const accepted: RpcSocket[] = [];

@@ -190,6 +190,7 @@ export class ClientSide {
           return tls && { ca: tls.ca };
         },
         fate: (from, to) => opened.faults.links.fate(from, to),
+        currentLeader: () => this.#peerSide.replica.coreStatus().leader,
         log: wireLog,
       },
       host,

@@ -11,6 +11,7 @@ import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { ForwardWindow } from './forward-window.ts';
+import { LeaderChangeWatch } from './leader-change.ts';
 
 /** What injected link faults do to a forwarded call: drop it, or deliver copies, each after its delay in milliseconds. */
 export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly number[] };
@@ -24,6 +25,8 @@ export interface LeaderForwarderOptions {
   readonly tls: WebSocketDialOptions['tls'];
   /** Decides whether injected link faults drop or delay a message of a forwarded call. */
   readonly fate: (from: NodeId, to: NodeId) => ForwardedCallFaultDecision;
+  /** The leader that this node knows now. */
+  readonly currentLeader: () => NodeId | null;
   readonly log: NetworkLogger;
 }
 
@@ -32,16 +35,27 @@ export interface LeaderAddress {
   readonly url: string;
 }
 
+interface ForwardedCall {
+  readonly method: string;
+  readonly params: object;
+  readonly deadlineMs: number;
+  readonly writer: object | undefined;
+  /** A withdrawn write may have gone to the next leader, so it is never sent. */
+  state: 'waiting' | 'sent' | 'withdrawn';
+}
+
 export class Forwarder {
   readonly #options: LeaderForwarderOptions;
   readonly #sockets = new Map<NodeId, Promise<RpcSocket>>();
   readonly #windows = new WeakMap<RpcSocket, ForwardWindow>();
   readonly #host: DialHost;
+  readonly #leaderChange: LeaderChangeWatch;
   #closed = false;
 
   constructor(options: LeaderForwarderOptions, host: DialHost) {
     this.#host = host;
     this.#options = options;
+    this.#leaderChange = new LeaderChangeWatch(options.currentLeader, host.clock);
   }
 
   /**
@@ -49,17 +63,35 @@ export class Forwarder {
    * if the leader could not be reached at all, or with UNKNOWN_OUTCOME if the call was sent but no response came in time.
    * `writer` is absent for a read. Writes with the same `writer` are sent in order.
    */
-  async call(leader: LeaderAddress, method: string, params: object, deadlineMs: number, writer?: object): Promise<unknown> {
+  call(leader: LeaderAddress, method: string, params: object, deadlineMs: number, writer?: object): Promise<unknown> {
+    const call: ForwardedCall = { method, params, deadlineMs, writer, state: 'waiting' };
+    return this.#leaderChange.race(leader.id, this.#forward(leader, call), () => {
+      if (call.state === 'sent')
+        return new RpcError('UNKNOWN_OUTCOME', { detail: `The leader ${leader.id} was replaced before it answered.` });
+      call.state = 'withdrawn';
+      return new RpcError('NO_QUORUM');
+    });
+  }
+
+  async #forward(leader: LeaderAddress, call: ForwardedCall): Promise<unknown> {
+    const { deadlineMs, method, params, writer } = call;
     const { clock } = this.#host;
     const until = clock.now() + deadlineMs;
     const { self, fate } = this.#options;
     const there = fate(self, leader.id);
-    if (there === 'drop') return timeOutDropped(clock, until);
+    if (there === 'drop') {
+      call.state = 'sent';
+      return timeOutDropped(clock, until);
+    }
     // A machine that loses power during the handshake never answers it, and later calls would wait for the same connection.
     const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
     await sleep(clock, delayOf(there));
     const leftMs = (): number => Math.max(1, until - clock.now());
-    const sendWrite = (): Promise<unknown> => socket.request(method, { ...params, deadlineMs: Math.floor(leftMs()) }, leftMs());
+    const sendWrite = (): Promise<unknown> => {
+      if (call.state === 'withdrawn') return Promise.reject(new RpcError('NO_QUORUM'));
+      call.state = 'sent';
+      return socket.request(method, { ...params, deadlineMs: Math.floor(leftMs()) }, leftMs());
+    };
     const reply =
       writer === undefined
         ? socket.request(method, params, leftMs())

@@ -9,7 +9,15 @@ import { FakeNode } from '../../../support/fake-node.ts';
 it('limits the wait for a connection, which later calls share, however long the deadline of the first call is', async () => {
   const timeouts: (number | undefined)[] = [];
   const forwarder = new Forwarder(
-    { self: asNodeId('n1'), token: 'client', peerToken: 'peer', tls: null, fate: () => ({ delaysMs: [0] }), log: () => {} },
+    {
+      self: asNodeId('n1'),
+      token: 'client',
+      peerToken: 'peer',
+      tls: null,
+      fate: () => ({ delaysMs: [0] }),
+      currentLeader: () => null,
+      log: () => {},
+    },
     {
       clock: realClock,
       dial: ({ timeoutMs }) => {
