@@ -127,11 +127,12 @@ function predictLoss(
   return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${forDuration(action.forMs)}` };
 }
 
-function describeIdleState({ nodes }: ClusterStatus, id: NodeId): string {
+function describeIdleState({ dir, nodes }: ClusterStatus, id: NodeId): string {
   const node = nodes.find((each) => each.id === id);
   if (node?.unknown !== undefined) return 'not reachable';
   if (node?.state === 'up') return 'unable to replicate';
-  return node?.state === 'paused' ? 'paused' : 'not running';
+  if (node?.state === 'paused') return 'paused';
+  return dir === null && node?.silence !== undefined ? 'not answering' : 'not running';
 }
 
 /** An action still affects a node that has a process, but it does not change the quorum. */

@@ -196,6 +196,18 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     'n2 is not running: it cannot become leader',
   ],
   [
+    'transfer to a silent node on another machine, which may be paused',
+    {
+      ...clusterStatusOf(3),
+      nodes: clusterStatusOf(3, { states: down('n2') }).nodes.map((node) =>
+        node.id === 'n2' ? { ...node, silence: 'no answer in time' } : node,
+      ),
+    },
+    { type: 'transfer', to: asNodeId('n2') },
+    0,
+    'n2 is not answering: it cannot become leader',
+  ],
+  [
     'a slow disk',
     clusterStatusOf(5),
     disk('n1', { slowMs: [20, 80] }),

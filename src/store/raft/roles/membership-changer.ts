@@ -272,7 +272,7 @@ export class MembershipChanger {
       const { commitIndex } = this.#state;
       const behind = commitIndex - (this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0));
       const lag = behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
-      return { reason: 'not-caught-up', detail: `${id} ${lag}: it gets its vote once it has caught up.` };
+      return { reason: 'not-caught-up', detail: `${id} ${lag}: try again once it has caught up.` };
     }
     // Before a removal, the inquiry gives a lagging voter some time.
     const lags = (voter: NodeId): boolean => type === 'promote' && this.#ports.progressOf(voter)?.state === 'snapshot';
