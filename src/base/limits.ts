@@ -211,6 +211,8 @@ export const LIMITS = {
   maxCallWaitMs: 100,
   /** The pause after a refusal for full links. A retry carries the write's bytes again, perhaps over the same narrow link. */
   congestedRetryMs: 250,
+  /** The pause that a node asks for after other overloads, which pass sooner. */
+  overloadedRetryMs: 50,
   refusalShare: 1 / 3,
   /** A node with little memory still serves this many connections (store/node/process/capacity.ts). */
   minConnections: 512,

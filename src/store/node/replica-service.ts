@@ -364,7 +364,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       });
     }
     if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
-    return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: 50 }) : new RpcError(kind);
+    return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: LIMITS.overloadedRetryMs }) : new RpcError(kind);
   }
 
   #whyNoLeader(disk: string, isLeaderless: boolean): string | null {

@@ -30,6 +30,16 @@ const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 const CANNOT_COMMIT_IN_TIME =
   'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
 
+const CORE_REFUSALS = {
+  'not-leader': { error: 'NOT_LEADER' },
+  'backlog-full': { error: 'OVERLOADED' },
+  transferring: {
+    error: 'OVERLOADED',
+    detail: 'The leader is handing its leadership to another node. Try again in a moment.',
+    retryAfterMs: LIMITS.overloadedRetryMs,
+  },
+} as const;
+
 /** After a restart, much of the log may be unapplied. Only writes near its end still have callers. */
 const MAX_INHERITED_WRITES = 10_000;
 
@@ -198,8 +208,7 @@ export class CallQueue {
       this.#fairOrder?.appended(first.client, data.length);
       // The writes of one call have the same deadline.
       this.#pendingReplies.addProposal(result.at, first.deadline, writes);
-    } else
-      for (const { done } of writes) done({ ok: false, error: result.reason === 'not-leader' ? 'NOT_LEADER' : 'OVERLOADED' });
+    } else for (const { done } of writes) done({ ok: false, ...CORE_REFUSALS[result.reason] });
   }
 
   /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */

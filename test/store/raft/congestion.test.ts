@@ -58,3 +58,19 @@ it('does not wait for a backlog without end, and names it as the cause', () =>
     await pause(LIMITS.electionMs + LIMITS.backlogWaitMs + 50);
     expect(leader.replica?.coreStatus()).toMatchObject({ role: 'leader', transferTo: null });
   }));
+
+it('does not hold writes back for a target that lags alone, and names the transfer as the cause meanwhile', () =>
+  onLinks(BYTES_PER_MS, async ({ kv, cluster, followers: [heir = expect.fail()], leader, pause }) => {
+    heir.crash();
+    for (let count = 0; count < 8; count += 1) await kv.put('k', valueFor(1_000));
+    heir.start();
+    await pause(1_500);
+    leader.replica?.transferLeadership(heir.id);
+    await pause(1);
+    await expect(kv.put('k', '', { deadlineMs: 200 })).rejects.toMatchObject({
+      message: expect.stringContaining('leadership'),
+      data: { retryAfterMs: 50 },
+    });
+    await kv.put('k', '', { deadlineMs: 2 * LIMITS.electionMs });
+    expect(cluster.leader()?.id).toBe(leader.id);
+  }));

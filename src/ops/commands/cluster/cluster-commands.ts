@@ -50,7 +50,7 @@ const nodes = defineCommand({
 const transfer = defineCommand({
   name: 'transfer',
   group: 'clusters',
-  summary: 'Transfer leadership to a node without downtime.',
+  summary: 'Transfer leadership to a node. Writes wait meanwhile.',
   params: [NODE],
   examples: ['transfer n3'],
   effect: 'changes',

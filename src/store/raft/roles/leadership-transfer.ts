@@ -2,7 +2,8 @@
  * Transfers leadership to a chosen member (dissertation §3.10). `RaftLeader` calls `start`, and refuses proposals from then on.
  * After each acknowledgement it calls `onReply`, which tells the target to campaign once it has the whole log. `tick`
  * aborts a transfer that has not succeeded within one election timeout. On a narrow link, the target first needs time for the
- * backlog, so its replies restart that timeout while entries are on their way to it.
+ * backlog, so its replies restart that timeout while entries are on their way to it. A target that lags alone gets no
+ * such time, since writes would wait for it although the other links are free.
  */
 
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
@@ -10,12 +11,17 @@ import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { Progress } from './progress.ts';
 import { isFollowerFarBehindCommit } from './send-window.ts';
 
+/** The target may need this many times as long for the backlog as the majority. */
+const MAX_SLOWDOWN = 4;
+
 export class LeadershipTransfer {
   readonly #state: RaftState;
   #target: NodeId | null = null;
   #hasSentTimeoutNow = false;
   #giveUpAt = asMillis(NO_DEADLINE_MS);
   #startedAt = 0;
+  /** For how long since the start the log has had uncommitted entries. */
+  #backlogMs = 0;
   readonly #onSent: () => void;
 
   /** `onSent` is called just before the target of the transfer is told to campaign. */
@@ -40,6 +46,7 @@ export class LeadershipTransfer {
     this.abort();
     this.#target = target;
     this.#startedAt = now;
+    this.#backlogMs = 0;
     this.#giveUpAt = asMillis(now + electionMs);
     this.#emit('started');
     this.#sendIfCaughtUp(progress);
@@ -47,9 +54,11 @@ export class LeadershipTransfer {
 
   onReply(progress: Progress): void {
     if (progress.id !== this.#target) return;
-    const { electionMs, limits, log, now } = this.#state;
+    const { commitIndex, electionMs, limits, log, now } = this.#state;
+    if (commitIndex < log.lastIndex) this.#backlogMs = now - this.#startedAt;
+    const extraMs = Math.min(MAX_SLOWDOWN * this.#backlogMs, limits.backlogWaitMs);
     if (progress.receivedIndex < log.lastIndex && !isFollowerFarBehindCommit(this.#state, progress.matchIndex))
-      this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + limits.backlogWaitMs) + electionMs);
+      this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + extraMs) + electionMs);
     this.#sendIfCaughtUp(progress);
   }
 
