@@ -346,7 +346,8 @@ export class NativeDriver implements ClusterDriver {
 
   async #requireUp(node: NodeId, purpose: string): Promise<void> {
     const state = (this.#local === null ? this.#statuses.node(node) : await findNodeProcess(this.#local.dir, node))?.state;
-    if (state !== 'up') throw new ClusterError(`${node} is ${state === 'paused' ? state : 'not running'}: it cannot ${purpose}.`);
+    const absence = this.#local === null ? 'not answering' : 'not running';
+    if (state !== 'up') throw new ClusterError(`${node} is ${state === 'paused' ? state : absence}: it cannot ${purpose}.`);
   }
 
   async #findLeader(): Promise<NodeId> {

@@ -107,3 +107,8 @@ it("relays only to members, and only with the rights of the caller's token", asy
   await expect(open('n3', tokenOf('peer'))).rejects.toThrow('is not relayed');
   await expect(open('n9', tokenOf('admin'))).rejects.toThrow('n9 is not a member according to n1');
 });
+
+it('does not claim that a node on another machine has stopped, since it may be paused', async () => {
+  await stop('n3');
+  expect((await run('transfer', 'n3', '--cluster', join(root, 'n1'))).err).toContain('n3 is not answering');
+});
