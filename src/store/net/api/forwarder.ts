@@ -11,7 +11,7 @@ import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { ForwardWindow } from './forward-window.ts';
-import { LeaderChangeWatch } from './leader-change.ts';
+import { LeaderChangeWatch } from './leader-change-watch.ts';
 
 /** What injected link faults do to a forwarded call: drop it, or deliver copies, each after its delay in milliseconds. */
 export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly number[] };

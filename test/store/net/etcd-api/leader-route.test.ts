@@ -24,7 +24,7 @@ it('lets the large writes of a connection share their turns at a follower, but n
   service.apply({ type: 'put', key: 'k', value: '', request: null });
   service.known = { id: asNodeId('n1'), url: 'ws://n1' };
   const { requestDeserialize, requestSerialize } = grpcMethod('Put');
-  const forward = vi.fn(async (..._args: unknown[]) => ({ code: 0, response: '' }));
+  const forward = vi.fn().mockResolvedValue({ code: 0, response: '' });
   const route = new LeaderRoute({ self: service.id, service, forwarder: { call: forward } });
   const call = { connection: {}, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as Call;
   for (const bytes of [50_000, 10])
