@@ -65,6 +65,12 @@ describe('a leader that changes the members', () => {
     expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([verdict, 'ok']);
   });
 
+  it('asks for another attempt after it has refused a promotion, and promises no vote', () => {
+    const { changer } = leader(membersOf('abc', '', 'x'), { x: { matchIndex: 39 } });
+    const detail = 'x is 11 entries behind: try again once it has caught up.';
+    expect(changer.propose(change('promote', 'x'), false)).toMatchObject({ ok: false, detail });
+  });
+
   it('does not rely on a remaining voter that has fallen silent', () => {
     const { ask } = leader(membersOf('abc'), { b: { readRound: 0, heardAt: 1_000 } });
     expect(ask(change('remove', 'c'), 0, true)).toBe('ok');
