@@ -294,6 +294,7 @@ export class PeerSide {
       knownFeatures: readFeatures(files, loaded.dataDir),
       onFeatures: (known) => opened.features.set(encodeFeatures(known)),
       onMembers: (members, isCommitted) => this.membership.follow(members, isCommitted, this.#callbacks.server()),
+      isOnlyLifeHolder: (member) => this.guard.life.isOnlyHolder(member),
       onDivergence: (divergence) => this.reporter.onDivergence(divergence),
       onChange: this.#callbacks.onChange,
       onEvent: (event) => {

@@ -35,6 +35,7 @@ export interface MembershipOptions {
   readonly refusal: () => ErrorKind | null;
   /** Requests a turn of the replica's loop, which proposes the queued membership changes. */
   readonly schedule: () => void;
+  readonly isOnlyLifeHolder: (member: NodeId) => boolean;
   readonly onMembers: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
 }
 
@@ -120,6 +121,11 @@ export class ReplicaMembership {
   }
 
   #propose(call: QueuedChange, now: Millis): void {
+    if (call.change.type === 'remove' && !call.isForced && this.#ports.isOnlyLifeHolder(call.change.id)) {
+      if (now >= call.deadline) call.done(refuseToLoseLife(call.change.id));
+      else this.#queued.push(call);
+      return;
+    }
     const result = this.#core.changeMembers(now, call.change, call.isForced);
     if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
     else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));
@@ -147,3 +153,10 @@ export class ReplicaMembership {
 }
 
 const refusal = (error: ErrorKind): MembershipChangeOutcome => ({ ok: false, error, refusal: null });
+
+function refuseToLoseLife(holder: NodeId): MembershipChangeOutcome {
+  const detail =
+    `Only ${holder} has stored the id by which clients recognise this cluster's data. ` +
+    'Check that the other members run and have room on their disks, and try again.';
+  return { ok: false, error: 'MEMBERSHIP_REFUSED', refusal: { reason: 'not-caught-up', detail } };
+}

@@ -44,6 +44,8 @@ export interface ReplicaOptions extends CoreOptions {
    * turn, and always before messages are sent under the new configuration. Called again when it is committed.
    */
   readonly onMembers?: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
+  /** Whether no other member has stored the cluster's life yet. The removal of such a member waits. */
+  readonly isOnlyLifeHolder?: (member: NodeId) => boolean;
   /** Called when the store has a new revision, at most once in each turn of the replica's loop. */
   readonly onChange?: () => void;
   /** A divergence that was found before this start. A member that stopped for it stays stopped. */

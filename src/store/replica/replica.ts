@@ -103,6 +103,7 @@ export class Replica {
     this.members = new ReplicaMembership(this.#core, {
       refusal: () => this.#findRefusal({ isQueueFull: false }),
       schedule: () => this.#turns.schedule(),
+      isOnlyLifeHolder: options.isOnlyLifeHolder ?? (() => false),
       onMembers: options.onMembers ?? (() => {}),
     });
     this.#calls = new CallQueue(this.#core, this.#pendingReplies, this.#state, options);

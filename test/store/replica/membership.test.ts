@@ -7,18 +7,24 @@ const at = (index: number, term = 2) => ({ index: asLogIndex(index), term: asTer
 const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
 
 /** A change with the deadline 100, after the turn in which the core has answered it with `result`. */
-function asked(result: object = { ok: true, at: at(5) }, refusal: 'SHUTTING_DOWN' | null = null) {
+function asked(
+  result: object = { ok: true, at: at(5) },
+  refusal: 'SHUTTING_DOWN' | null = null,
+  life = { onlyHolder: '' },
+  isForced = false,
+) {
   const core = { changeMembers: () => result, configuration: JOINT, areMembersCommitted: false, addresses: new Map() };
   const told: unknown[] = [];
   const changer: ReplicaMembership = new ReplicaMembership(core as never, {
     refusal: () => refusal,
     schedule: () => changer.turn(asMillis(0)),
+    isOnlyLifeHolder: (member) => member === life.onlyHolder,
     onMembers: (_, isCommitted) => told.push(isCommitted),
   });
   const answers: unknown[] = [];
   changer.change({
     change: { type: 'remove', id: asNodeId('b') },
-    isForced: false,
+    isForced,
     deadline: asMillis(100),
     done: (outcome) => answers.push(outcome.ok ? outcome.configuration : outcome.error),
   });
@@ -82,4 +88,27 @@ it('reports each configuration to the node once, and again when it is committed'
   core.areMembersCommitted = true;
   changer.reportConfiguration();
   expect(told).toEqual([false, true]);
+});
+
+describe("the removal of the only member that has stored the cluster's life", () => {
+  it('waits until another member has stored it', () => {
+    const life = { onlyHolder: 'b' };
+    const { answers, apply, changer } = asked(undefined, null, life);
+    apply(5, 2, FINAL);
+    expect(answers).toEqual([]);
+    life.onlyHolder = '';
+    changer.turn(asMillis(99));
+    apply(5, 2, FINAL);
+    expect(answers).toEqual([FINAL]);
+  });
+
+  it('is refused at its deadline, unless it is forced', () => {
+    const outcomes = [false, true].flatMap((isForced) => {
+      const { answers, apply, changer } = asked(undefined, null, { onlyHolder: 'b' }, isForced);
+      apply(5, 2, FINAL);
+      changer.turn(asMillis(100));
+      return answers;
+    });
+    expect(outcomes).toEqual(['MEMBERSHIP_REFUSED', FINAL]);
+  });
 });

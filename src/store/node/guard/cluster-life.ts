@@ -70,6 +70,16 @@ export class ClusterLife {
     return this.#isSaved && life !== undefined && life !== this.#id;
   }
 
+  /** Whether this node leads, and knows that the id would leave the cluster with `member`. */
+  isOnlyHolder(member: NodeId): boolean {
+    const { reportOf, servingStatus } = this.#options;
+    const status = servingStatus();
+    if (status === null || status.leader !== status.id) return false;
+    const reporting = listMemberIds(status.configuration).filter((id) => id === status.id || reportOf(id) !== null);
+    const holders = reporting.filter((id) => (id === status.id ? this.savedId : reportOf(id)?.life) !== undefined);
+    return reporting.length > 1 && holders.length === 1 && holders[0] === member;
+  }
+
   onReport(peer: NodeId, life: string | undefined): void {
     if (!this.#isSaved && life !== undefined) this.#reported.set(peer, life);
     this.update();

@@ -43,3 +43,26 @@ it('tells the clients of an earlier life why it cannot join the cluster', () => 
   node.waitsFor = '2 of 3 disks are empty (n2, n3)';
   expect(() => read('first')).toThrow(node.waitsFor);
 });
+
+// The bug: the only holder was removed, and the remaining voter crashed before it had stored the life. It then drew a new one.
+it.each([
+  ['a follower alone has stored it', 'n2', { n1: 'first', n2: undefined, n3: undefined }, ['n1']],
+  ['the leader alone has stored it', 'n2', { n1: undefined, n2: 'first' }, ['n2']],
+  ['two members have stored it', 'n2', { n1: 'first', n2: undefined, n3: 'first' }, []],
+  ['no connected member has stored it', 'n2', { n2: undefined, n3: undefined }, []],
+  ['the others run a release without lives', 'n2', { n2: 'first' }, []],
+  ['another node leads', 'n1', { n1: 'first', n2: undefined, n3: undefined }, []],
+])('knows which removal would lose the life if %s', (_, leader, lives: Record<string, string | undefined>, expected) => {
+  const life = new ClusterLife({
+    stored: lives[FOLLOWER.id],
+    beganEmpty: true,
+    servingStatus: () => ({ ...FOLLOWER, leader }) as never,
+    waitsFor: () => null,
+    reportOf: (peer) => (peer in lives ? { term: 3, index: 9, state: 'whole', room: 'free', life: lives[peer] } : null),
+    createId: () => 'drawn',
+    save: () => {},
+  });
+  // A life that the node has chosen does not count until it is saved.
+  life.update();
+  expect(FOLLOWER.configuration.voters.filter((id) => life.isOnlyHolder(id as never))).toEqual(expected);
+});
