@@ -157,10 +157,15 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
     default:
       if (parseClientEnd(name) !== null)
         throw new UsageError(`"${name}" is not a node`, { next: `to cut it off from all nodes: cut ${name} all --both` });
-      throw new UsageError(`there is no node "${name}"`, {
-        next: didYouMean(name, [...ids, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`,
-      });
+      throw new UsageError(`there is no node "${name}"`, { next: suggestNode(name, ids) });
   }
+}
+
+/** A node with another number is not a misspelling. Suggesting it after a repeated `member remove` would cost a second node. */
+function suggestNode(name: string, ids: readonly NodeId[]): string {
+  const digitsOf = (text: string): string => text.replaceAll(/\D/g, '');
+  const candidates = ids.filter((id) => digitsOf(id) === digitsOf(name));
+  return didYouMean(name, [...candidates, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`;
 }
 
 function leaderOf({ status }: NodeSelectionContext): NodeId {
