@@ -163,7 +163,7 @@ async function writeBackup(
       const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
-    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.snapshots === undefined) {
+    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.snapshots === undefined && !work.signal.aborted) {
       const advice = work.from === null ? NO_QUORUM_ADVICE : '--from needs a node that runs and has data.';
       throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. ${advice}` });
     }

@@ -1,6 +1,7 @@
 /** Sends calls to the user's endpoints, and tries the next one as long as no write can be applied twice. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { toAbortError } from '../../client/call-errors.ts';
 import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { EtcdMember } from './members.ts';
@@ -71,7 +72,7 @@ export class EtcdCaller {
       let mayRetry = false;
       for (const [index, address] of candidates.entries()) {
         const leftMs = deadline.remainingMs;
-        if (leftMs <= 0) throw last;
+        if (leftMs <= 0) throw finalError(last, deadline);
         // A silent endpoint must leave time for the others.
         const timeoutMs = index === candidates.length - 1 ? leftMs : Math.min(leftMs, Math.max(MIN_ATTEMPT_MS, leftMs / 2));
         try {
@@ -91,7 +92,7 @@ export class EtcdCaller {
       if (!mayRetry) break;
       await deadline.sleep(RETRY_DELAY_MS);
     } while (retries.remainingMs > RETRY_DELAY_MS);
-    throw last;
+    throw finalError(last, deadline);
   }
 
   #withAdvice(error: RpcError): RpcError {
@@ -105,4 +106,9 @@ export class EtcdCaller {
     if (member !== undefined && member.url !== '') return member;
     throw new RpcError('NO_QUORUM', { detail: `${node} cannot be asked: ${member?.unusable ?? 'it is not a member'}` });
   }
+}
+
+/** A call that its caller has cancelled says nothing about the members. */
+function finalError(last: RpcError, { cancelled }: ClientDeadline): RpcError {
+  return cancelled ? toAbortError(new RpcError(last.kind, { detail: 'the call was cancelled' })) : last;
 }

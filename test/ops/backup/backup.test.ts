@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
+import { RpcError } from '../../../src/base/errors.ts';
+import { toAbortError } from '../../../src/client/call-errors.ts';
 import { loadBackupFile } from '../../../src/ops/backup/backup-file.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
@@ -75,6 +77,17 @@ describe('backup', () => {
     expect([readFileSync(file).equals(old), readdirSync(dir)]).toEqual([true, ['a.backup']]);
     const piped = await cli(['backup', '-'], { cluster: always.cluster });
     expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the backup is incomplete') });
+  });
+
+  it.each(['backup', 'export'])('%s does not blame the cluster for Ctrl-C, and leaves no file', async (command) => {
+    const { cluster, write } = changingStore(10, () => {
+      process.emit('SIGINT', 'SIGINT');
+      throw toAbortError(new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was changed.' }));
+    });
+    fill(write, 1_500);
+    const run = await cli([command, join(dir, 'keys'), '--quiet'], { cluster });
+    expect(run).toMatchObject({ exit: 4, err: 'raftkv-tui: Cancelled; nothing was changed.\n' });
+    expect(readdirSync(dir)).toEqual([]);
   });
 
   it('saves values of any bytes, and the leases with which keys end', async () => {

@@ -83,6 +83,16 @@ it('sends no call for keys to a member that it discovered, even when the endpoin
   expect(second.requests.filter(({ path }) => path.startsWith('kv/'))).toEqual([]);
 });
 
+it('reports a cancelled read as such, without advice on the endpoints', async () => {
+  const second = await fakeEtcd({ member: 2 }, ({ path }) => (path === 'maintenance/status' ? STATUS : undefined));
+  const { driver } = await openWith(second.url);
+  const stop = new AbortController();
+  const calls = [driver.kv.get('k', { signal: stop.signal }), driver.kv.get('k', { signal: AbortSignal.abort() })];
+  stop.abort();
+  const reason = { name: 'AbortError', outcome: 'definite', message: 'the call was cancelled' };
+  expect(await Promise.allSettled(calls)).toMatchObject([{ reason }, { reason }]);
+});
+
 it('refuses endpoints of different clusters, also if they tell their ids only after a login', async () => {
   const answer: FakeAnswer = ({ path, token }) => {
     if (path === 'auth/authenticate') return { token: 't' };
