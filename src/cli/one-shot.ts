@@ -59,11 +59,11 @@ export async function runOneShot(
         interrupt.done();
         return runExternalProgram(command, options);
       },
-      ...(canPromptUser(io) && { confirm: (lines, consequence) => askToConfirm(io, lines, consequence) }),
+      ...(canPromptUser(io) && { confirm: (lines, consequence) => askToConfirm(io, lines, consequence, interrupt.signal) }),
     };
     const prepared = prepareCommand(spec, args, context);
     const question = canPromptUser(io) && !globals.yes ? await prepared.question('argv') : null;
-    if (question !== null && !(await confirm(io, question, driver.status().name))) {
+    if (question !== null && !(await confirm(io, question, driver.status().name, interrupt.signal))) {
       io.err.write('nothing was done\n');
       return 1;
     }
@@ -122,9 +122,14 @@ function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptio
   return etcd?.skipsVerification === true ? [...words, '--insecure-skip-tls-verify'] : words;
 }
 
-function askToConfirm(io: CliIo, lines: readonly string[], consequence: ActionConsequence): Promise<boolean> {
+function askToConfirm(
+  io: CliIo,
+  lines: readonly string[],
+  consequence: ActionConsequence,
+  signal: AbortSignal,
+): Promise<boolean> {
   io.err.write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
-  return confirm(io, consequence, '');
+  return confirm(io, consequence, '', signal);
 }
 
 /** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */

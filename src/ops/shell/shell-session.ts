@@ -268,6 +268,7 @@ export class ShellSession {
   }
 
   #confirm({ text, level, details = [] }: ActionConsequence): Promise<boolean> {
+    if (this.#running?.signal.aborted) return Promise.resolve(false);
     for (const line of details) this.#write(`${escapeForTerminal(line)}\n`);
     if (level === 2) return this.#confirmByName(text);
     this.#write(`${escapeForTerminal(text)}. Continue? y/N `);

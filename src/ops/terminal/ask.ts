@@ -10,24 +10,34 @@ export function canPromptUser(io: CliIo): boolean {
   return io.input.isTTY === true && io.err.isTTY === true;
 }
 
-export function promptForLine(io: CliIo, question: string): Promise<string | null> {
+/** Null if the input ends or `signal` aborts. */
+export function promptForLine(io: CliIo, question: string, signal?: AbortSignal): Promise<string | null> {
   io.err.write(escapeForTerminal(question));
-  const lines = createInterface({ input: io.input, terminal: false });
+  const lines = createInterface({ input: io.input, terminal: false, ...(signal && { signal }) });
   return new Promise((resolve) => {
     let answer: string | null = null;
     lines.once('line', (line) => {
       answer = line;
       lines.close();
     });
-    lines.once('close', () => resolve(answer));
+    lines.once('close', () => {
+      if (answer === null) io.err.write('\n');
+      resolve(answer);
+    });
   });
 }
 
-/** At level 2 the user must type `name`. */
-export async function confirm(io: CliIo, { level, text, details = [] }: ActionConsequence, name: string): Promise<boolean> {
+/** At level 2 the user must type `name`. A command that handles Ctrl-C passes its `signal`, which declines. */
+export async function confirm(
+  io: CliIo,
+  { level, text, details = [] }: ActionConsequence,
+  name: string,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  if (signal?.aborted) return false;
   for (const line of details) io.err.write(`${escapeForTerminal(line)}\n`);
-  if (level === 2) return (await promptForLine(io, `${text}. Type ${name} to confirm: `))?.trim() === name;
-  return /^y(es)?$/i.test((await promptForLine(io, `${text}. Continue? y/N `))?.trim() ?? '');
+  if (level === 2) return (await promptForLine(io, `${text}. Type ${name} to confirm: `, signal))?.trim() === name;
+  return /^y(es)?$/i.test((await promptForLine(io, `${text}. Continue? y/N `, signal))?.trim() ?? '');
 }
 
 /** Confirms the loss of a cluster's data by `--yes` or by the typed name. Throws a UsageError without either a terminal or `--yes`. */
