@@ -1,6 +1,7 @@
 /** The commands `lock` and `claim`: own a name among all programs that use the cluster, until Ctrl-C or while a program runs. */
 
 import { hostname } from 'node:os';
+import { RpcError } from '../../../base/errors.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
@@ -115,7 +116,10 @@ async function ownName(
     const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
     // Commands that cron starts during an outage must not pile up.
     const options = { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal, needsQuorumAtStart: true };
-    const owned = await locks.acquire(name, value, options);
+    const owned = await locks.acquire(name, value, options).catch((error: unknown) => {
+      if (!(error instanceof RpcError) || args.rest.length === 0) throw error;
+      throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. The program did not run.` });
+    });
     waiting.abort();
     return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
   } catch (error) {
@@ -184,6 +188,8 @@ async function runWhileOwned(
   try {
     const options = { env, signal: owned.signal, leavesBackground: flags.leaveBackground };
     const programExit = (await runExternalProgram?.(command, options)) ?? 0;
+    const { reason } = owned.signal;
+    if (reason instanceof LeaseLostError) throw new LeaseLostError(`'${name}' was lost while the program ran: ${reason.message}`);
     owned.signal.throwIfAborted();
     return { lines: [], raw: '', json: null, exit: 0, programExit };
   } finally {

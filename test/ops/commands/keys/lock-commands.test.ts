@@ -52,7 +52,10 @@ describe('lock', () => {
         void cluster.kv.revokeLease(1);
       });
     const result = await runShellLine('lock jobs --ttl 1s -- work', contextOf(cluster, { runExternalProgram }));
-    expect(result).toMatchObject({ exit: 4, lines: ['(error) lease 1 has expired or was revoked'] });
+    expect(result).toMatchObject({
+      exit: 4,
+      lines: ["(error) 'jobs' was lost while the program ran: lease 1 has expired or was revoked"],
+    });
   });
 
   it('does not call a name taken when the cluster gave no answer', async () => {
