@@ -110,5 +110,5 @@ export class EtcdCaller {
 
 /** A call that its caller has cancelled says nothing about the members. */
 function finalError(last: RpcError, { cancelled }: ClientDeadline): RpcError {
-  return cancelled ? toAbortError(new RpcError(last.kind, { detail: 'the call was cancelled' })) : last;
+  return cancelled ? toAbortError(new RpcError(last.kind, { detail: 'the call was cancelled, and has changed nothing' })) : last;
 }

@@ -33,7 +33,8 @@ export function predictMemberChange(status: ClusterStatus, action: MembershipCha
       return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
     case 'remove-member': {
       if (!status.nodes.some(({ id }) => id === name)) return harmless(`${name} is not a member`);
-      if (voters.length === 1 && voters[0] === name) return harmless(`${name} is the only voter`);
+      if (voters.length === 1 && voters[0] === name)
+        return harmless(`${name} is the only voter, so it can leave only once another member has a vote`);
       if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
       const handover = doesClusterReportLogEntries(status)
         ? 'transfers leadership first'

@@ -89,7 +89,7 @@ it('reports a cancelled read as such, without advice on the endpoints', async ()
   const stop = new AbortController();
   const calls = [driver.kv.get('k', { signal: stop.signal }), driver.kv.get('k', { signal: AbortSignal.abort() })];
   stop.abort();
-  const reason = { name: 'AbortError', outcome: 'definite', message: 'the call was cancelled' };
+  const reason = { name: 'AbortError', outcome: 'definite', message: 'the call was cancelled, and has changed nothing' };
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason }, { reason }]);
 });
 

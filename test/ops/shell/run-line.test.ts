@@ -135,7 +135,7 @@ describe('runLine', () => {
 
   it.each([
     ['kil n2', /did you mean kill/],
-    ['kill n9', /did you mean/],
+    ['kill n9', /the nodes are n1, n2/],
     ['fault put', /no command "put"/],
     ['fault', /which fault/],
     ['heal 9', /there is no fault 9/],
