@@ -88,6 +88,12 @@ describe('a node that comes back with other data than it had', () => {
     onTestFinished(() => driver.close());
     const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
+    for (const type of ['refill', 'remove-member'] as const) {
+      const stop = new AbortController();
+      const acting = driver.act({ type, node: odd, force: false }, { signal: stop.signal });
+      stop.abort();
+      await expect(acting).rejects.toThrow('interrupted, so nothing was changed');
+    }
     expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-'))).toEqual(kept);
     expect((await client.status(odd)).keys).toBe(own.keys);
   });

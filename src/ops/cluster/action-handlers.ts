@@ -1,4 +1,5 @@
 /** A driver gives one handler for each group of actions that it supports. Commands and keys are offered for those groups. */
+import { ClusterError } from '../../base/cluster-error.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { isNodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import type { ActionGroup, ActionGroups, ActionOptions, ClusterAction, ClusterActionResult } from './driver.ts';
@@ -43,4 +44,9 @@ export function runHandler(
   options: ActionOptions = {},
 ): ReturnType<Handler<ClusterAction>> | undefined {
   return (handlers[groupOf(action)] as Handler<ClusterAction> | undefined)?.(action, options);
+}
+
+/** An action calls this after each wait, until it has begun to change something. */
+export function throwIfInterrupted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw new ClusterError('The command was interrupted, so nothing was changed.');
 }

@@ -9,7 +9,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { LogRow } from '../../store/replica/status.ts';
-import { type ActionHandlers, groupsOf, runHandler } from './action-handlers.ts';
+import { type ActionHandlers, groupsOf, runHandler, throwIfInterrupted } from './action-handlers.ts';
 import { listClients, readUsage, warnOfUnknownClient } from './callers.ts';
 import type {
   ActionGroup,
@@ -219,12 +219,12 @@ export class NativeDriver implements ClusterDriver {
   readonly clients = (): Promise<ClientList> => listClients(this.#client, this.status());
 
   /** Rejects with a ClusterError, or with an RpcError from a node. */
-  readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
+  readonly act: ClusterDriver['act'] = async (action, options): Promise<ClusterActionResult> => {
     const known = new Set(this.#statuses.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
     if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
-    const result = await (runHandler(this.#handlers, action) ?? this.#refuse(action));
+    const result = await (runHandler(this.#handlers, action, options) ?? this.#refuse(action));
     await this.#watch.poll();
     return result;
   };
@@ -256,12 +256,12 @@ export class NativeDriver implements ClusterDriver {
       },
       'node-faults': faults,
       ...(local.file.options.operationLog === true && { 'power-loss': faults }),
-      'transfer-leadership': ({ to }) => this.#transfer(local.admin, to),
+      'transfer-leadership': ({ to }, { signal }) => this.#transfer(local.admin, to, signal),
       elections: ({ node }) => this.#campaign(local.admin, node),
-      'member-changes': (action) => changeLocalClusterMembers(local, action),
-      refill: ({ node }) =>
-        refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client }, node),
-      trust: ({ nodes }) => this.#trust(local.admin, nodes),
+      'member-changes': (action, { signal }) => changeLocalClusterMembers({ ...local, signal }, action),
+      refill: ({ node }, { signal }) =>
+        refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client, signal }, node),
+      trust: ({ nodes }, { signal }) => this.#trust(local.admin, nodes, signal),
       'stop-cluster': () => stop(local),
     };
   }
@@ -271,10 +271,11 @@ export class NativeDriver implements ClusterDriver {
     if (remote === null) return {};
     const nodes = (): readonly ObservedNode[] => this.#statuses.status.nodes;
     return {
-      'transfer-leadership': ({ to }) => this.#transfer(remote.admin, to).catch(askForAdminToken),
+      'transfer-leadership': ({ to }, { signal }) => this.#transfer(remote.admin, to, signal).catch(askForAdminToken),
       elections: ({ node }) => this.#campaign(remote.admin, node).catch(askForAdminToken),
-      trust: (action) => this.#trust(remote.admin, action.nodes).catch(askForAdminToken),
-      'member-changes': (action) => changeRemoteClusterMembers({ ...remote, nodes }, action).catch(askForAdminToken),
+      trust: (action, { signal }) => this.#trust(remote.admin, action.nodes, signal).catch(askForAdminToken),
+      'member-changes': (action, { signal }) =>
+        changeRemoteClusterMembers({ ...remote, nodes, signal }, action).catch(askForAdminToken),
     };
   }
 
@@ -324,10 +325,11 @@ export class NativeDriver implements ClusterDriver {
     return { text, fault: null };
   }
 
-  async #transfer(admin: ClusterClient, to: NodeId): Promise<ClusterActionResult> {
+  async #transfer(admin: ClusterClient, to: NodeId, signal?: AbortSignal): Promise<ClusterActionResult> {
     const leader = await this.#findLeader();
     if (leader === to) throw new ClusterError(`${to} is already the leader.`);
     await this.#requireUp(to, 'become leader');
+    throwIfInterrupted(signal);
     await admin.admin(leader, 'cluster.transferLeadership', { to }, { retry: false });
     return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
   }
@@ -338,9 +340,10 @@ export class NativeDriver implements ClusterDriver {
     return { text: `asked ${node} to start an election`, fault: null };
   }
 
-  async #trust(admin: ClusterClient, nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+  async #trust(admin: ClusterClient, nodes: readonly NodeId[], signal?: AbortSignal): Promise<ClusterActionResult> {
     await this.refresh(1_000);
     for (const node of nodes) await this.#requireUp(node, 'trust its disk');
+    throwIfInterrupted(signal);
     return trustDisks(admin, this.#statuses.status, nodes);
   }
 

@@ -12,6 +12,7 @@ import { formatDuration } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
+import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import {
   type ActionOptions,
   type ClusterAction,
@@ -158,6 +159,7 @@ export async function runAction(
   options?: ActionOptions,
 ): Promise<CommandResult> {
   assertForced(driver, action);
+  throwIfInterrupted(options?.signal);
   const done = await driver.act(action, options);
   const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;

@@ -87,3 +87,10 @@ it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', asyn
     `(error) ${line.split(' ')[0]} needs the live cluster. a past moment`,
   ]);
 });
+
+it.each(['member remove n3', 'kill n2'])('does not begin %s after Ctrl-C', async (line) => {
+  const cluster = await filled();
+  const result = await runShellLine(line, contextOf(cluster, { signal: AbortSignal.abort() }));
+  expect(result).toMatchObject({ exit: 1, lines: [expect.stringContaining('nothing was changed')] });
+  expect(cluster.actions).toEqual([]);
+});

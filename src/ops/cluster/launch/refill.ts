@@ -6,6 +6,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { throwIfInterrupted } from '../action-handlers.ts';
 import type { ClusterActionResult } from '../driver.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -25,6 +26,7 @@ export interface RefillOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly client: ClusterClient;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -38,6 +40,7 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
   await waitForOtherNodes(options, node);
   const movedTo = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
   await withClusterFolderLock(dir, async () => {
+    throwIfInterrupted(options.signal);
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
@@ -54,7 +57,7 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
-async function waitForOtherNodes({ file, client }: RefillOptions, node: NodeId): Promise<void> {
+async function waitForOtherNodes({ file, client, signal }: RefillOptions, node: NodeId): Promise<void> {
   const count = file.nodes.length;
   const needed = Math.min(count - 1, majority(count));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
@@ -63,6 +66,7 @@ async function waitForOtherNodes({ file, client }: RefillOptions, node: NodeId):
     const leader = leaderOf(statuses);
     const level = leader === null ? [] : statuses.filter((status) => status.id !== node && isCaughtUp(status, leader));
     if (level.length >= needed) return;
+    throwIfInterrupted(signal);
     if (performance.now() > giveUpAt) {
       const have =
         level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
@@ -82,9 +86,9 @@ function isCaughtUp(status: MemberStatus, leader: MemberStatus): boolean {
 }
 
 /** Waits until the emptied node has the leader's state, and returns the leader. `movedTo` has the old data. */
-async function waitUntilEqual({ dir, file, client }: RefillOptions, node: NodeId, movedTo: string): Promise<NodeId> {
+async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node: NodeId, movedTo: string): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
-  while (!deadline.hasPassed) {
+  while (!deadline.hasPassed && !signal?.aborted) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const [own, leader] = [statuses.find(({ id }) => id === node), leaderOf(statuses)];
     if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader)) return leader.id;

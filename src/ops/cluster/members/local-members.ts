@@ -39,6 +39,7 @@ type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipCha
 export interface LocalChangeOptions {
   readonly dir: string;
   readonly admin: ClusterClient;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export async function changeLocalClusterMembers(
@@ -75,7 +76,7 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
   await waitUntilRunning(control, asNodeId(added.id));
   const where = `${added.id} runs at ${added.url}`;
   if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
-  const hasVote = await waitUntilVoter(admin, asNodeId(added.id));
+  const hasVote = await waitUntilVoter(control, asNodeId(added.id));
   const vote = hasVote ? 'has caught up and has a vote' : 'gets its vote once it has caught up; see member ls';
   return { text: `${where}; it ${vote}`, fault: null };
 }
@@ -167,13 +168,13 @@ async function writeMembers(dir: string, members: ClusterConfig): Promise<void> 
 }
 
 function request(
-  { admin }: LocalChangeOptions,
+  { admin, signal }: LocalChangeOptions,
   nodes: readonly Member[],
   method: Parameters<typeof requestMembershipChange>[1],
   { node, force }: { readonly node: NodeId; readonly force: boolean },
   more: { readonly url?: string; readonly learner?: boolean } = {},
 ): Promise<void> {
-  const requester = { admin, nodes: () => nodes.map(({ id }) => asNodeId(id)), timeoutMs: CHANGE_TIMEOUT_MS };
+  const requester = { admin, signal, nodes: () => nodes.map(({ id }) => asNodeId(id)), timeoutMs: CHANGE_TIMEOUT_MS };
   return requestMembershipChange(requester, method, { id: node, force, ...more });
 }
 
@@ -196,9 +197,9 @@ async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId
   }
 }
 
-async function waitUntilVoter(admin: ClusterClient, node: NodeId): Promise<boolean> {
+async function waitUntilVoter({ admin, signal }: LocalChangeOptions, node: NodeId): Promise<boolean> {
   const giveUpAt = performance.now() + CATCH_UP_MS;
-  while (performance.now() < giveUpAt) {
+  while (performance.now() < giveUpAt && !signal?.aborted) {
     const members = await admin.members(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => []);
     if (members.some(({ id, role }) => id === node && role === 'voter')) return true;
     await sleep(POLL_MS);

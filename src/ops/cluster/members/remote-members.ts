@@ -21,6 +21,7 @@ const REQUEST_MS = 15_000;
 
 export interface RemoteChangeOptions {
   readonly admin: ClusterClient;
+  readonly signal?: AbortSignal | undefined;
   /** The operator's folder, in which folders for new members are created; null if only the URLs of the nodes are known. */
   readonly operatorDir: string | null;
   readonly nodes: () => readonly { readonly id: NodeId; readonly url: string }[];
@@ -240,11 +241,11 @@ function assertFree(members: Members, id: string, url: string): void {
 }
 
 function request(
-  { admin, nodes }: RemoteChangeOptions,
+  { admin, nodes, signal }: RemoteChangeOptions,
   method: Parameters<typeof requestMembershipChange>[1],
   params: Parameters<typeof requestMembershipChange>[2],
 ): Promise<void> {
-  return requestMembershipChange({ admin, nodes: () => nodes().map(({ id }) => id) }, method, params);
+  return requestMembershipChange({ admin, signal, nodes: () => nodes().map(({ id }) => id) }, method, params);
 }
 
 /** Builds the URL of a new or moved member. It uses TLS if the other members do. */

@@ -8,6 +8,7 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
+import { throwIfInterrupted } from '../action-handlers.ts';
 
 /** For the whole change, including the wait for an election or for another change. */
 const TIMEOUT_MS = 15_000;
@@ -21,6 +22,8 @@ export interface ChangeRequestOptions {
   readonly nodes: () => readonly NodeId[];
   /** Timeout in milliseconds for the whole membership change. Default: 15,000. */
   readonly timeoutMs?: number;
+  /** Ends the attempts, unless the leader has already accepted the change. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The reason with which a leader refuses to repeat a completed change; null if it does not refuse. */
@@ -39,16 +42,18 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
  * that completes it. The caller stops a removed node, so a removal is repeated until a leader no longer knows the member.
  */
 export async function requestMembershipChange(
-  { admin, nodes, timeoutMs = TIMEOUT_MS }: ChangeRequestOptions,
+  { admin, nodes, signal, timeoutMs = TIMEOUT_MS }: ChangeRequestOptions,
   method: MembershipRpcMethod,
   params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   let wasDone: boolean | null = null;
   let mayBeDone = false;
-  let needsConfirmation = method === 'cluster.removeMember';
+  let isAccepted = false;
   for (;;) {
     const leader = await findLeader(admin, nodes());
+    if (!mayBeDone) throwIfInterrupted(signal);
+    if (signal?.aborted && !isAccepted) throw unknownOutcome();
     const isLast = performance.now() > deadline;
     if (leader === null) {
       if (isLast && mayBeDone) throw unknownOutcome();
@@ -60,8 +65,8 @@ export async function requestMembershipChange(
     try {
       const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
       await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + REQUEST_MS, retry: false });
-      if (!needsConfirmation) return;
-      needsConfirmation = false;
+      if (isAccepted || method !== 'cluster.removeMember') return;
+      isAccepted = true;
       mayBeDone = true;
       wasDone = false;
       continue;

@@ -76,7 +76,7 @@ async function fill(
   }
   const done = new AbortController();
   const reporting = reportProgress(context, node, done.signal);
-  const { text } = await driver.act({ type: 'refill', node }).finally(() => {
+  const { text } = await driver.act({ type: 'refill', node }, { signal: context.signal }).finally(() => {
     done.abort();
     return reporting;
   });

@@ -27,7 +27,7 @@ function cluster(...answers: (RpcError | null)[]) {
   const requester = { admin, nodes: () => nodes.map(({ id }) => id) };
   const change = (method: Parameters<typeof requestMembershipChange>[1], id: string, timeoutMs = 15_000) =>
     requestMembershipChange({ ...requester, timeoutMs }, method, { id, force: false });
-  return { asked, change };
+  return { asked, change, requester };
 }
 
 it('takes a refusal for success where the lost answer of an earlier leader explains it', async () => {
@@ -62,4 +62,22 @@ it('does not say that nothing was changed when no leader has answered', async ()
     '(unknown) No confirmation arrived in time. The change may have been made, or may still be in progress.',
     '  see member ls, and repeat the command',
   ]);
+});
+
+it.each([
+  ['sends nothing more after a definite failure', new RpcError('NO_QUORUM'), 'nothing was changed', 1],
+  ['reports an attempt without an answer as unknown', new RpcError('UNKNOWN_OUTCOME'), 'may have been made', 1],
+  ['still confirms a removal that the leader has made', null, 'done', 2],
+])('after Ctrl-C, it %s', async (_, first, outcome, attempts) => {
+  const { asked, requester } = cluster(first, refused('unknown-member'));
+  const stop = new AbortController();
+  const send = requester.admin.admin;
+  const admin: ChangeRequestOptions['admin'] = {
+    ...requester.admin,
+    admin: (...args) => send(...args).finally(() => stop.abort()),
+  };
+  const options = { ...requester, admin, signal: stop.signal };
+  const result = requestMembershipChange(options, 'cluster.removeMember', { id: N3, force: false });
+  expect(await result.then(() => 'done', String)).toContain(outcome);
+  expect(asked).toHaveLength(attempts);
 });

@@ -82,8 +82,10 @@ it.each([
 });
 
 it('stops waiting at Ctrl-C', async () => {
-  const result = await transfer(ledBy('n2'), { clusterFlags: [], signal: AbortSignal.abort() });
-  expect(result).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
+  const stop = new AbortController();
+  const result = transfer(ledBy('n2'), { clusterFlags: [], signal: stop.signal });
+  stop.abort();
+  expect(await result).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
 });
 
 it('does not wait at a prompt', async () => {
