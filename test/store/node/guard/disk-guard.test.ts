@@ -283,7 +283,8 @@ describe('the files of the guard', () => {
       const write = async (count: number): Promise<void> => {
         for (let each = 0; each < count; each += 1) await put('n1', `k${each}`);
       };
-      const snapshots = () => readdirSync(join(data('n3'), 'snap')).filter((name) => !name.endsWith('.tmp'));
+      const files = () => readdirSync(join(data('n3'), 'snap')).filter((name) => !name.endsWith('.tmp'));
+      const snapshots = () => files().filter((name) => name.endsWith('.snap'));
       const draft = join(data('n3'), 'peer-disks.json.tmp');
       for (const id of THREE) configure(id, THREE, { snapshotEntries: 20 });
       await start(...THREE);
@@ -302,6 +303,8 @@ describe('the files of the guard', () => {
       await write(30);
       await reaches('n3', { snapshotFailure: { count: expect.any(Number) } });
       expect(snapshots()).toEqual([]);
+      // Each further attempt names its history first, and deletes it when it fails.
+      await eventually(() => expect(files()).toEqual([]));
 
       failing.mockRestore();
       await write(50);
