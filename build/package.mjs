@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const destination = resolve(process.argv[2] ?? '.');
-const { scripts, dependencies, devDependencies, allowScripts, ...manifest } = JSON.parse(
+const { scripts, dependencies, bundleDependencies, devDependencies, allowScripts, ...manifest } = JSON.parse(
   readFileSync(join(ROOT, 'package.json'), 'utf8'),
 );
 

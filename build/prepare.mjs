@@ -2,6 +2,10 @@
  * npm's `prepare` script. It builds when the clone itself is installed or packed. npm also runs it for `npx raftkv-tui`, which
  * must be quick, and whenever it links the clone: then it builds only if there is no build. A global installation installs no
  * dependencies first, so this script does.
+ *
+ * For a git URL, npm runs this script through a second npm, which inherits `--global` and writes into the same folder as the
+ * first. If both unpack the dependencies at once, the installation can fail with ENOTEMPTY. That is why package.json names one
+ * small package in `bundleDependencies`: npm finishes a package with that field before it unpacks any other.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /** The manual's ways to install, each into an empty prefix. A git URL installs the last commit. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -56,8 +56,13 @@ it('installs from the tarball without a network, with the manual and without a w
 describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL', () => {
   const gitLine = (): string => installLine('git+').replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
 
-  it('installs', { timeout: 600_000 }, async () => {
-    await shell(gitLine());
+  // build/prepare.mjs explains why the order matters.
+  it('installs, and unpacks no dependency before the program is built', { timeout: 600_000 }, async () => {
+    const [scriptShell, unpacked] = [join(home.path, '.script-shell'), join(home.path, '.unpacked')];
+    const listAtBuild = `case "$2" in *build/build.mjs*) find '${prefix()}' -name package.json >>'${unpacked}' ;; esac`;
+    await writeFile(scriptShell, `#!/bin/sh\n${listAtBuild}\nexec sh "$@"\n`, { mode: 0o755 });
+    await shell(gitLine(), { npm_config_script_shell: scriptShell });
+    expect(await readFile(unpacked, 'utf8')).toBe('');
     expect((await shell(`'${prefix()}/bin/raftkv-tui' --version`)).stdout).toBe(`${readProgramVersion()}\n`);
     await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
   });

@@ -38,6 +38,7 @@ export function writeTarball(folder: string, out: string): string {
   const {
     scripts: _,
     dependencies: _bundled,
+    bundleDependencies: _packed,
     devDependencies: _dev,
     ...manifest
   } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
