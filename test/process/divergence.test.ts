@@ -88,9 +88,14 @@ describe('a node that comes back with other data than it had', () => {
     onTestFinished(() => driver.close());
     const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
-    for (const type of ['refill', 'remove-member'] as const) {
+    for (const action of [
+      { type: 'refill', node: odd },
+      { type: 'remove-member', node: odd, force: false },
+      { type: 'transfer', to: odd },
+      { type: 'trust', nodes: [odd] },
+    ] as const) {
       const stop = new AbortController();
-      const acting = driver.act({ type, node: odd, force: false }, { signal: stop.signal });
+      const acting = driver.act(action, { signal: stop.signal });
       stop.abort();
       await expect(acting).rejects.toThrow('interrupted, so nothing was changed');
     }
