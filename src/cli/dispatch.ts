@@ -126,6 +126,13 @@ function globalsOf(
   };
 }
 
+function listRemoteCommands(): readonly string[] {
+  return listAvailableCommands('argv', null).flatMap((spec) => {
+    if (spec.cluster === 'any' || spec.acceptsUrl === true) return [argvName(spec)];
+    return spec.remoteFlag === undefined ? [] : [`${argvName(spec)} --${spec.remoteFlag}`];
+  });
+}
+
 function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
   const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
@@ -135,11 +142,10 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     spec.cluster !== 'any' &&
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
-    const others = listAvailableCommands('argv', null).filter((other) => other.cluster === 'any' || other.acceptsUrl === true);
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
       next:
         spec.remoteFlag === undefined
-          ? `use a command that accepts it: ${others.map(argvName).join(', ')}`
+          ? `use a command that accepts it: ${listRemoteCommands().join(', ')}`
           : `add --${spec.remoteFlag} to work on running nodes`,
     });
   }

@@ -124,7 +124,9 @@ describe('a remote cluster', () => {
     expect([run.exit, opened]).toEqual([2, []]);
     expect(run.err).toContain(`${path} cannot be used with --url`);
     if (path === 'restore' || path === 'recover') expect(run.err).toMatch(/add --live to work on running nodes\n$/);
-    else for (const name of BY_URL) expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
+    else
+      for (const name of [...BY_URL, 'recover --live', 'restore --live'])
+        expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
   });
 
   it('is reached by all other commands', async () => {
