@@ -161,11 +161,9 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
   }
 }
 
-/** A node with another number is not a misspelling. Suggesting it after a repeated `member remove` would cost a second node. */
+/** Nodes have similar names, so they are only listed. Suggesting one after a repeated `member remove` would cost a node. */
 function suggestNode(name: string, ids: readonly NodeId[]): string {
-  const digitsOf = (text: string): string => text.replaceAll(/\D/g, '');
-  const candidates = ids.filter((id) => digitsOf(id) === digitsOf(name));
-  return didYouMean(name, [...candidates, ...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`;
+  return didYouMean(name, [...NODE_SELECTOR_KEYWORDS.keys()]) ?? `the nodes are ${ids.join(', ')}`;
 }
 
 function leaderOf({ status }: NodeSelectionContext): NodeId {

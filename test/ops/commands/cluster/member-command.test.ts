@@ -61,7 +61,7 @@ describe('member', () => {
     ['member remve n2', 'did you mean remove?'],
     ['member remove', 'member remove n2'],
     ['member remove n9', 'the nodes are n1, n2, n3'],
-    ['member remove m2', 'did you mean n2?'],
+    ['member remove m2', 'the nodes are n1, n2, n3'],
     ['member remove leadr', 'did you mean leader?'],
     ['member remove n12', 'the nodes are n1, n2, n3'],
     ['member promote n3=host3:7000', 'member promote n3'],
