@@ -12,6 +12,8 @@
  * - Slow disks do not meet the shortest election timeouts (options.ts). A vote must reach the disk before its election ends.
  * - Programs need nodes with transactions and sessions of the shipped size (options.ts). Both are part of the client's protocol.
  * - While a member is away, a write that needs its feature may be refused (clients/workload.ts). It may run an older release.
+ * - A node whose features.json is lost or damaged may withhold features until the members report again (feature-monitor.ts).
+ *   It cannot know which releases they run.
  * - A client gets time to learn the members before the only voter that it knows is paused (run.ts). It has no other address.
  * - After the healing, calls have deadlines of 1.5 s (clients/sim-caller.ts). The shortest drawn ones are below a round trip.
  * - A session may expire in a seed with small sessions (invariant-monitor.ts). Its table cannot hold all clients or replies.

@@ -28,7 +28,7 @@ export class FeatureMonitor {
     this.#unread = this.#unread.filter(({ to }) => to !== id);
   }
 
-  /** Called when a node has lost its disk, or may have failed to store the reports on it. */
+  /** Called when a node has lost its disk or the reports on it, or may have failed to store them. */
   mayForget(id: NodeId): void {
     this.#heard.delete(id);
   }

@@ -4,6 +4,7 @@ import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
 import type { DialHost } from '../../../store/net/connect.ts';
+import { FEATURES_FILE } from '../../../store/node/data/features-file.ts';
 import type { CallProbe } from '../../../store/node/host.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
@@ -225,6 +226,7 @@ export class SimCluster {
       this.#hasDamagedSnapshot = true;
       this.referee.mayLoseHistory();
     }
+    if (flipped?.includes(FEATURES_FILE) === true) this.referee.features.mayForget(node.id);
     return flipped;
   }
 
