@@ -133,6 +133,12 @@ function listRemoteCommands(): readonly string[] {
   });
 }
 
+function suggestAlternative({ cluster, remoteFlag }: CommandSpec): string {
+  if (remoteFlag !== undefined) return `add --${remoteFlag} to work on running nodes`;
+  if (cluster === 'folder') return 'name the folder from init instead, with --cluster ./FOLDER';
+  return `use a command that accepts it: ${listRemoteCommands().join(', ')}`;
+}
+
 function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): void {
   const { cluster, urls, tokenFile, caFile, unclear } = globals;
   const folderFlag = isPath(cluster) ? `--cluster ${cluster}` : null;
@@ -143,10 +149,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
     throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next:
-        spec.remoteFlag === undefined
-          ? `use a command that accepts it: ${listRemoteCommands().join(', ')}`
-          : `add --${spec.remoteFlag} to work on running nodes`,
+      next: suggestAlternative(spec),
     });
   }
   if (urls.length > 0) return;

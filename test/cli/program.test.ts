@@ -124,6 +124,7 @@ describe('a remote cluster', () => {
     expect([run.exit, opened]).toEqual([2, []]);
     expect(run.err).toContain(`${path} cannot be used with --url`);
     if (path === 'restore' || path === 'recover') expect(run.err).toMatch(/add --live to work on running nodes\n$/);
+    else if (['certificate', 'env', 'renew', 'token'].includes(path)) expect(run.err).toContain('--cluster ./FOLDER');
     else
       for (const name of [...BY_URL, 'recover --live', 'restore --live'])
         expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));

@@ -80,7 +80,8 @@ export interface NativeDriverOptions {
   readonly ownsNodes: boolean;
 }
 
-const NO_FOLDER = "Faults and process control need the cluster's folder, but only its URLs were given.";
+const NO_LOCAL_NODES =
+  'Faults and process control need nodes that raftkv-tui start has launched on this machine, selected with --cluster NAME.';
 const NO_DATABASE_FILE =
   'This store keeps its data in memory: there is no database file to compact, to defragment or to fill up.';
 
@@ -280,10 +281,10 @@ export class NativeDriver implements ClusterDriver {
   }
 
   async #refuse(action: ClusterAction): Promise<ClusterActionResult> {
-    if (this.#local === null) throw new ClusterError(NO_FOLDER);
+    if (['compact', 'defragment', 'disarm'].includes(action.type)) throw new ClusterError(NO_DATABASE_FILE);
     // The fault controller refuses this one, and names the node that has no operation log.
-    if (action.type === 'power-loss') return this.#setFault(this.#local, action);
-    throw new ClusterError(NO_DATABASE_FILE);
+    if (action.type === 'power-loss' && this.#local !== null) return this.#setFault(this.#local, action);
+    throw new ClusterError(NO_LOCAL_NODES);
   }
 
   #runFault(local: LocalDriverOptions, action: FaultAction | RepairAction): Promise<ClusterActionResult> {

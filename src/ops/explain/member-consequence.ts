@@ -68,7 +68,7 @@ function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: strin
     const names = joinWithConjunction(unknown.map(({ id }) => id));
     return { stopsWrites: true, text: `${text}; ${names} cannot be asked, so writes may stop` };
   }
-  return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'runs' : 'run'}, so writes stop` };
+  return { stopsWrites: true, text: `${text}; only ${up} of them ${up === 1 ? 'works' : 'work'}, so writes stop` };
 }
 
 function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {

@@ -54,8 +54,8 @@ describe('a change of the members', () => {
     ],
     ['one that is down', oneDown, remove('n3'), 0, 'n3 leaves; then 2 voters, quorum 2: tolerates no failure (unchanged)'],
     ['the fourth while one is down', oneDown, add, 0, '4 voters, quorum 3: tolerates no failure (unchanged)'],
-    ['one too many', oneDown, remove('n2'), 0, /only 1 of them runs, so writes stop: .* refused without --force$/],
-    ['one too many with force', oneDown, remove('n2', true), 1, /only 1 of them runs, so writes stop$/],
+    ['one too many', oneDown, remove('n2'), 0, /only 1 of them works, so writes stop: .* refused without --force$/],
+    ['one too many with force', oneDown, remove('n2', true), 1, /only 1 of them works, so writes stop$/],
   ] as never)('%s: says what becomes of the quorum', (_name, status, action, level, text) => {
     const consequence = predictActionConsequence(status, action);
     expect(consequence.level).toBe(level);

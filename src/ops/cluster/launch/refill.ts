@@ -71,7 +71,7 @@ async function waitForOtherNodes({ file, client, signal }: RefillOptions, node: 
       const have =
         level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
       throw new ClusterError(
-        `Nothing was changed: ${needed} nodes other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others.`,
+        `Nothing was changed: ${needed} nodes other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others or wait until they have caught up.`,
       );
     }
     await sleep(POLL_MS);
