@@ -41,6 +41,7 @@ export function byteTextLength(text: string): number {
   return text.isWellFormed() ? Buffer.byteLength(text) : encodeWithEscapes(text).length;
 }
 
+/** Decodes UTF-8. Each byte that is not valid UTF-8 becomes a lone surrogate, so that no byte is lost. */
 export function bytesToText(bytes: Uint8Array): string {
   return isUtf8(bytes) ? viewOf(bytes).toString('utf8') : decodeWithEscapes(viewOf(bytes));
 }

@@ -76,6 +76,7 @@ export interface LocalClientOptions extends Omit<ClientOptions, 'endpoints' | 't
 
 /** Options for iterating over keys. All pages are read at one revision; `deadlineMs` applies to each page. */
 export interface KeyIterationOptions extends Omit<ReadOptions, 'consistency' | 'diverged'> {
+  /** `linearizable` (the default) or `lease`. */
   readonly consistency?: 'linearizable' | 'lease';
 }
 
@@ -109,7 +110,7 @@ export class RaftKvClient extends ClusterClient {
   /**
    * Iterates over all keys with a prefix, in the order of their UTF-8 bytes, as they were at one revision: writes that happen
    * meanwhile are not seen. Without a prefix, over all keys.
-   * @throws RpcError COMPACTED when the nodes forget that revision before the iteration ends
+   * @throws RpcError COMPACTED when the nodes compact that revision before the iteration ends
    */
   async *entries(prefix = '', options: KeyIterationOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
     for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;

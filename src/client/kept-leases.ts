@@ -36,8 +36,11 @@ type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease
  * time to live.
  */
 export class KeptLease implements GrantedLease {
+  /** The id by which calls name the lease. */
   readonly id: number;
+  /** Time to live in milliseconds, counted from the last renewal. */
   readonly ttlMs: number;
+  /** Its id in etcd's API, if that differs from `id`. */
   declare readonly alias?: string;
   readonly #controller = new AbortController();
   readonly #onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>;

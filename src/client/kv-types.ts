@@ -41,9 +41,13 @@ export interface RetriedWrite {
 
 /** The keys to watch for changes: one key, a prefix, or the range [start, end). */
 export interface WatchQuery {
+  /** Watches one key. */
   readonly key?: string;
+  /** Watches all keys with this prefix. */
   readonly prefix?: string;
+  /** The first key of the range. */
   readonly start?: string;
+  /** The range ends before this key. */
   readonly end?: string;
   /** First store revision whose changes the watch reports. Absent: all changes after the latest acknowledged one. */
   readonly fromRevision?: number;
@@ -84,19 +88,23 @@ export interface WatchOptions extends CallOptions {
   readonly onTrouble?: (error: Error, revision: number) => void;
 }
 
-/** Selects a page of a key's history: at most `limit` versions, older than revision `before`. */
+/** Selects a page of a key's history. */
 export interface HistoryPage {
+  /** The largest number of versions to return. */
   readonly limit?: number;
+  /** Returns only versions that are older than this revision. */
   readonly before?: number;
 }
 
 export interface CallOptions {
   /** Timeout of the whole client call including retries, in milliseconds. Default 5,000. */
   readonly deadlineMs?: number;
+  /** Aborts the call. A write may still be applied. */
   readonly signal?: AbortSignal;
 }
 
 export interface ReadOptions extends CallOptions {
+  /** `linearizable` (the default), `lease` or `stale`. */
   readonly consistency?: ReadConsistency;
   /** Node to read from. A follower first asks the leader for the read index, unless the read is `stale`. */
   readonly node?: NodeId;
@@ -108,11 +116,12 @@ export interface ReadOptions extends CallOptions {
   readonly revision?: number;
 }
 
-/**
- * Options of a call to one node. `retry: false` fails at once when the node cannot be reached, and never repeats a change whose
- * outcome is unknown. The default tries until the deadline.
- */
+/** Options of a call to one node. */
 export interface NodeCallOptions extends CallOptions {
+  /**
+   * With false, the call fails at once when the node cannot be reached, and never repeats a change whose outcome is unknown. The
+   * default tries until the deadline.
+   */
   readonly retry?: boolean;
 }
 

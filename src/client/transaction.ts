@@ -17,10 +17,15 @@ export type ExpectedOperand<Operand> =
  * holds.
  */
 export interface KeyCondition {
+  /** Whether the key must exist, or must not. */
   readonly exists?: boolean;
+  /** The value of the key. */
   readonly value?: ExpectedOperand<KvValueInput>;
+  /** How often the key was written since it was created. */
   readonly version?: ExpectedOperand<number>;
+  /** The revision that created the key. */
   readonly createRevision?: ExpectedOperand<number>;
+  /** The revision that last wrote the key. */
   readonly modRevision?: ExpectedOperand<number>;
   /** Id of the lease to which the key must be attached for the transaction's condition to hold. */
   readonly lease?: ExpectedOperand<number>;
@@ -35,10 +40,13 @@ export type TransactionStep =
   | { readonly get: string }
   | { readonly range: Partial<RangeQuery> };
 
-/** A transaction. `success` is executed if all conditions hold, `failure` otherwise; all changes have one revision. */
+/** A transaction. All its changes have one revision. */
 export interface TransactionRequest {
+  /** The conditions, each on one key. */
   readonly compare?: readonly (KeyCondition & { readonly key: string })[];
+  /** The steps to execute if all conditions hold. */
   readonly success?: readonly TransactionStep[];
+  /** The steps to execute otherwise. */
   readonly failure?: readonly TransactionStep[];
 }
 

@@ -1,35 +1,52 @@
-/** The generated parts of docs/reference/commands.md. The summary, flags and examples of a command are left to `--help`. */
+/** The generated parts of docs/reference/commands.md. The examples of a command are left to `--help`. */
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
 import { flagHelp } from '../../src/cli/help.ts';
 import { paramHelp } from '../../src/cli/program.ts';
 import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
-import { listFlags } from '../../src/ops/commands/flag.ts';
+import { type Flags, listFlags } from '../../src/ops/commands/flag.ts';
 import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
-import { code } from './markdown.ts';
+import { anchorOf, code, plain, table } from './markdown.ts';
 
 const GROUPS = Map.groupBy(
   COMMAND_REGISTRY.filter(({ isHidden }) => isHidden !== true),
   ({ group }) => group,
 );
 
-/** `$` marks a command of the command line only, and `:` one that needs a prompt. */
-function nameOf(spec: CommandSpec): string {
-  if (!spec.surfaces.includes('argv')) return `:${spec.name}`;
-  return spec.surfaces.length === 1 ? `$ ${argvName(spec)}` : argvName(spec);
+const nameOf = (spec: CommandSpec): string => (spec.surfaces.includes('argv') ? argvName(spec) : `:${spec.name}`);
+
+function placeOf({ surfaces }: CommandSpec): readonly string[] {
+  if (surfaces.length > 1) return [];
+  if (surfaces.includes('argv')) return ['Only on the command line.'];
+  return surfaces.includes('console') ? ['Only in the console.'] : [];
 }
 
-function item(spec: CommandSpec): string {
-  const usage = [nameOf(spec), ...spec.params.map((param) => paramHelp(param).term)].join(' ');
-  const aliases = spec.aliases.length === 0 ? '' : ` (also ${spec.aliases.map(code).join(', ')})`;
-  return `- ${code(usage)}${aliases}`;
+function flagRows(flags: Flags): readonly (readonly string[])[] {
+  return listFlags(flags).map((flag) => {
+    const { term, summary } = flagHelp(flag);
+    return [code(term), plain(summary) + (flag.isPromptOnly === true ? ' (only at a prompt)' : '')];
+  });
 }
 
-export const globalFlagList = (): string =>
-  listFlags(GLOBAL_FLAGS)
-    .map((flag) => code(flagHelp(flag).term))
-    .join(', ');
+function commandSection(spec: CommandSpec): readonly string[] {
+  const params = spec.params.map(paramHelp);
+  const usage = code([nameOf(spec), ...params.map(({ term }) => term)].join(' '));
+  const aliases = spec.aliases.length === 0 ? [] : [`Also ${spec.aliases.map(code).join(', ')}.`];
+  const rows = [...params.map(({ term, summary }) => [code(term), plain(summary)]), ...flagRows(spec.flags)];
+  return [
+    `### ${nameOf(spec)}`,
+    [`${usage}: ${plain(spec.summary)}`, ...aliases, ...placeOf(spec)].join(' '),
+    ...(rows.length === 0 ? [] : [table(['argument', 'meaning'], rows)]),
+  ];
+}
 
-export const commandSections = (): string =>
-  [...GROUPS]
-    .flatMap(([group, specs]) => [`## ${group.charAt(0).toUpperCase()}${group.slice(1)}`, specs.map(item).join('\n')])
-    .join('\n\n');
+export const globalFlagTable = (): string => table(['flag', 'meaning'], flagRows(GLOBAL_FLAGS));
+
+export function commandSections(): string {
+  const titleOf = (group: string): string => group.charAt(0).toUpperCase() + group.slice(1);
+  const index = [...GROUPS].map(([group, specs]) => [
+    `[${titleOf(group)}](#${anchorOf(group)})`,
+    specs.map((spec) => code(nameOf(spec))).join(', '),
+  ]);
+  const sections = [...GROUPS].flatMap(([group, specs]) => [`## ${titleOf(group)}`, ...specs.flatMap(commandSection)]);
+  return ['## All commands', table(['group', 'commands'], index), ...sections].join('\n\n');
+}

@@ -6,8 +6,10 @@ import { expect, it } from 'vitest';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
-import { commandSections, globalFlagList } from './command-reference.ts';
+import { clientSections } from './client-reference.ts';
+import { commandSections, globalFlagTable } from './command-reference.ts';
 import { headlineTable } from './headlines.ts';
+import { keySections } from './key-reference.ts';
 import { limitSections } from './limits-reference.ts';
 import { code, table } from './markdown.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
@@ -52,8 +54,10 @@ const PARTS: readonly Part[] = [
   ['../README.md', 'figures', () => headlineTable(readPage('bench/results.md'), 'en')],
   ['../README.zh-CN.md', 'figures', () => headlineTable(readPage('bench/results.md'), 'zh')],
   ...MANUAL_PAGES.flatMap(screensOf),
-  ['reference/commands.md', 'flags', globalFlagList],
+  ['reference/commands.md', 'flags', globalFlagTable],
   ['reference/commands.md', 'commands', commandSections],
+  ['reference/keyboard.md', 'keys', keySections],
+  ['reference/client-api.md', 'calls', clientSections],
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/limits.md', 'limits', limitSections],
   ['reference/node-json.md', 'settings', settingsTable],

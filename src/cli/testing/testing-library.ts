@@ -37,13 +37,19 @@ export async function explore(test: (world: World) => unknown, options: ExploreO
 export interface TestClusterOptions {
   /** `etcd` runs members of the `etcd` on the PATH. Default `raftkv`, the nodes of this store. */
   readonly engine?: 'raftkv' | 'etcd' | undefined;
-  /** 1 to 9. Default 3. */
+  /** The number of nodes, 1 to 9. Default 3. */
   readonly nodes?: number;
+  /** The interval between a leader's heartbeats. */
   readonly heartbeatMs?: number;
+  /** The shortest election timeout. */
   readonly electionMs?: number;
+  /** Whether a leader may serve reads by lease. */
   readonly leaseReads?: boolean;
+  /** The number of log entries between two snapshots. */
   readonly snapshotEntries?: number;
+  /** The number of changes that each node keeps for reads of old revisions and for watches. */
   readonly historyChanges?: number;
+  /** The size of all keys and values beyond which writes are refused. */
   readonly quotaBytes?: number;
   /** Needed for the fault `power-loss`. */
   readonly operationLog?: boolean;
@@ -64,8 +70,9 @@ export interface TestCluster extends AsyncDisposable {
   readonly home: string;
   /** The cluster's folder in `home`, with the data and the log of each node. */
   readonly dir: string;
-  /** The URLs of the members and the client token, for `new RaftKvClient()`. On etcd, the URLs are for any etcd client. */
+  /** The URLs of the members, for `new RaftKvClient()`. On etcd, the URLs are for any etcd client. */
   readonly endpoints: readonly string[];
+  /** The client token. */
   readonly token: string;
   /** The command line that opens the console on this cluster. */
   readonly attachCommand: string;

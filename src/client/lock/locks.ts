@@ -62,6 +62,7 @@ export class OwnedName {
     return this.#claim.createRevision;
   }
 
+  /** The key that holds the claim in the store. */
   get key(): string {
     return this.#claim.key;
   }
@@ -76,7 +77,7 @@ export class OwnedName {
     return this.#lease.signal;
   }
 
-  /** The next claim in the queue owns the name immediately. */
+  /** Releases the name. The next claim in the queue owns it immediately. */
   async release(options?: CallOptions): Promise<void> {
     await this.#lease.revoke(options);
   }

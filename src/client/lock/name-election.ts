@@ -38,6 +38,7 @@ const RETRY_MS = 200;
 export class NameElection {
   readonly #kv: KvClient;
   readonly #locks: Locks;
+  /** The name for which the processes campaign. */
   readonly name: string;
 
   constructor(kv: KvClient, locks: Locks, name: string) {
@@ -89,7 +90,7 @@ export class NameElection {
     return undefined;
   }
 
-  /** Null if no process leads. */
+  /** Reads the current leader. Resolves with null if no process leads. */
   async leader(options: CallOptions = {}): Promise<ElectionWinner | null> {
     return (await this.#read(options)).leader;
   }

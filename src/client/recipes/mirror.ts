@@ -60,6 +60,7 @@ export class Mirror implements Iterable<KeyValue> {
     return this.#revision;
   }
 
+  /** The number of keys. */
   get size(): number {
     return this.#keys.size;
   }
@@ -69,7 +70,7 @@ export class Mirror implements Iterable<KeyValue> {
     return this.#end.signal;
   }
 
-  /** Takes the whole key, with the prefix. Null if the key does not exist. */
+  /** Reads a key from memory. It takes the whole key, with the prefix, and returns null if the key does not exist. */
   get(key: string): KeyValue | null {
     return this.#keys.get(key) ?? null;
   }
@@ -79,7 +80,7 @@ export class Mirror implements Iterable<KeyValue> {
     return [...this.#keys.values()].sort((one, other) => compareKeys(one.key, other.key)).values();
   }
 
-  /** The keys stay readable. */
+  /** Stops following the store. The keys stay readable. */
   close(): void {
     this.#end.abort();
   }

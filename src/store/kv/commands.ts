@@ -220,13 +220,19 @@ export function createKeyValue(
  * means no limit.
  */
 export interface RangeQuery {
+  /** The first key of the range. */
   readonly start: string;
   /** The range read ends before this key; null for a range without an upper bound. */
   readonly end: string | null;
+  /** Selects only the keys with this prefix. */
   readonly prefix: string | null;
+  /** The largest number of keys to return. */
   readonly limit: number;
+  /** Returns the keys in descending order. */
   readonly reverse: boolean;
+  /** Leaves the values out. */
   readonly keysOnly: boolean;
+  /** Returns only the number of keys. */
   readonly countOnly: boolean;
 }
 
