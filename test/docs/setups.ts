@@ -39,9 +39,9 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && { raftkv-tui transfer n3 --cluster ./prod; raftkv-tui status --cluster ./prod | grep 'n3 leads  version 0.5.0'; }",
       ],
     },
-    // Store batches, which the refilled nodes must receive too.
+    // Store batches, which the older release must read too.
     {
-      before: 'for i in 1 2 3; do sh downgrade.sh n$i host$i',
+      before: 'for i in 1 2 3; do sh upgrade.sh n$i host$i',
       lines: [
         "raftkv-tui can-stop n1 --wait 1m --cluster ./prod && seq 200 | sed 's/.*/batch:&\\t1/' > keys.tsv && raftkv-tui import keys.tsv --cluster ./prod && raftkv-tui del --prefix batch: --yes --cluster ./prod && ssh host1 sudo test -e /var/lib/raftkv/data/format.json",
       ],

@@ -5,6 +5,7 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
+import type { MarkedFormat } from '../../store/storage/format-mark.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -34,6 +35,7 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
   const rows = [
     ['node', `${owner.nodeId} of cluster ${owner.clusterId}`],
     ['data', data.dir],
+    ['format', describeFormat(data.formatMark)],
     ['term', hardState?.repairFrom == null ? vote : `${vote}; it repairs its log and has no vote`],
     ['log', `${range}, last of term ${last.term}, committed up to ${commitIndex} or more`],
     ['', `${formatCountWithNoun(segments.length, 'segment')}, ${formatByteSize(bytes)}`],
@@ -57,6 +59,11 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
 const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
   `${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}`;
 
+function describeFormat(mark: MarkedFormat | null): string {
+  if (mark === null) return '4 or older, which release 0.4.0 can open';
+  return `${mark.format}, which needs release ${mark.release} or newer`;
+}
+
 function describeMembers(configuration: MembershipConfiguration | null): string {
   if (configuration === null) return 'as its node.json says';
   const { voters, outgoing, learners } = configuration;
@@ -73,6 +80,7 @@ function toJson(data: DataDirectoryInspection, newest: readonly LogEntry[]): obj
     node: owner.nodeId,
     clusterId: owner.clusterId,
     dir: data.dir,
+    formatMark: data.formatMark,
     term: hardState?.term ?? null,
     votedFor: hardState?.votedFor ?? null,
     repairing: hardState?.repairFrom != null,

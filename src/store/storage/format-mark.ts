@@ -16,6 +16,23 @@ export const ANY_KEYS_FORMAT = 6;
 export const RECOVERY_FORMAT = 6;
 const MARKS = [{ format: BATCH_FORMAT }, { format: ANY_KEYS_FORMAT, release: '0.6.0' }];
 
+export interface MarkedFormat {
+  readonly format: number;
+  /** The first release that opens a directory with this mark. */
+  readonly release: string;
+}
+
+const FIRST_READERS: readonly MarkedFormat[] = [
+  { format: BATCH_FORMAT, release: '0.5.0' },
+  { format: ANY_KEYS_FORMAT, release: '0.6.0' },
+];
+
+/** Decodes a mark that `checkFormatMark` has accepted. Null if the directory has none that keeps a release from opening it. */
+export function decodeFormatMark(bytes: Buffer): MarkedFormat | null {
+  const marked = formatOfMark(bytes);
+  return FIRST_READERS.find(({ format }) => format === marked) ?? null;
+}
+
 export function encodeFormatMark(format: number): Buffer {
   return Buffer.from(`${JSON.stringify(MARKS.find((mark) => mark.format === format))}\n`);
 }
@@ -40,7 +57,7 @@ export class FormatMark {
   constructor(found: Buffer, write: (bytes: Buffer, done: ErrorFirstCallback) => void) {
     this.#write = write;
     this.#stored = MARKS.find(({ format }) => found.equals(encodeFormatMark(format)))?.format ?? 0;
-    this.#wanted = MARKS.find(({ format }) => isMarkWithFlippedBit(found, format))?.format ?? parseMark(found)?.format ?? 0;
+    this.#wanted = formatOfMark(found);
   }
 
   raise(format: number, done: ErrorFirstCallback): void {
@@ -60,6 +77,10 @@ export class FormatMark {
       for (const retry of waiting) retry();
     });
   }
+}
+
+function formatOfMark(bytes: Buffer): number {
+  return MARKS.find(({ format }) => isMarkWithFlippedBit(bytes, format))?.format ?? parseMark(bytes)?.format ?? 0;
 }
 
 function parseMark(bytes: Buffer): { readonly format: number; readonly release?: string | undefined } | null {

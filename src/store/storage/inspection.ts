@@ -7,6 +7,7 @@ import type { RecoveredNodeState } from '../replica/ports.ts';
 import { type DirectoryContents, readDirectory } from './directory.ts';
 import { createContext, type DirectoryContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
+import { decodeFormatMark, type MarkedFormat } from './format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
 import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvaged } from './repair.ts';
@@ -27,6 +28,8 @@ export interface StorageDamage {
 export interface DataDirectoryInspection {
   readonly dir: string;
   readonly owner: StorageOwner;
+  /** Null if the data needed no mark. */
+  readonly formatMark: MarkedFormat | null;
   /** The node's stored term and vote; null if both copies are damaged or missing. */
   readonly hardState: HardState | null;
   readonly snapshot: RecoveredNodeState['snapshot'];
@@ -127,6 +130,7 @@ function summarize(
   return {
     dir,
     owner: identity,
+    formatMark: decodeFormatMark(found.formatMark),
     hardState: whole.toSorted((a, b) => b.sequence - a.sequence)[0]?.hardState ?? null,
     snapshot: newest,
     snapshots: [...older.filter((one) => 'last' in one), ...newestFile].map(({ file, last: end, sizeBytes }) => ({

@@ -79,7 +79,7 @@ export const RECOVERY_PROGRAMS = [
   program('inspect', {
     params: [param('<folder>', 'the folder of a node, or its data folder')],
     group: 'backup and recovery',
-    summary: 'Show the log, snapshots, term, vote and members of a stopped node, and any damage. Changes nothing.',
+    summary: 'Show the format, log, snapshots, term, vote and members of a stopped node, and any damage. Changes nothing.',
     flags: { entries: flag.integer('how many of the newest entries to print', 0, 1e6).default(5) },
     examples: ['inspect ~/.local/share/raftkv-tui/default/n1', 'inspect /var/lib/raftkv/data --json --entries 100'],
     effect: 'reads',
