@@ -102,8 +102,11 @@ values of ${size(EXAMPLE_VALUE_BYTES)}, the default history therefore holds only
 
 \`start --history\`, or \`historyChanges\` in node.json, sets up to ${count(LIMITS.maxHistoryChanges)} changes. The size grows in proportion, and is never below ${size(LIMITS.historyUnits)}.
 
-A running watch gets even a revision that is larger than the history. The node holds it for ${time(MAX_HOLD_MS)}, or until ${size(MAX_HELD_UNITS)} more
-have been written, and then ends the watch with \`COMPACTED\`.
+If a revision changes at most ${count(LIMITS.changesPerRevision)} keys, a running watch gets it even if it is larger than the history. The node holds it for
+${time(MAX_HOLD_MS)}, or until ${size(MAX_HELD_UNITS)} more have been written, and then ends the watch with \`COMPACTED\`.
+
+Only a delete through etcd's API can change more keys. If such a delete is also larger than the history, the watches of the deleted keys may
+end as compacted, without any of its events. Read the keys again, and start a new watch.
 
 ### Quiet watches
 
