@@ -16,14 +16,20 @@ it('has no table that the report does not write', () => {
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
 });
 
+function withRenewals(pair: string): string {
+  const row = `| 3 | keep-alive | 64 / 64 | 2.50 (2.10 to 2.90) | ${pair} |`;
+  return replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio | ops/s |\n${row}`);
+}
+
 it.each([
-  ['1,434; 1,518', '0.95', '1,434 | 1,518'],
-  ['1,434; 1,518', '1.01', ' | '],
-  ['3,000; 1,500', '2.50', ' | '],
-])('shows the pair %s beside the ratio %s only if they agree', (pair, ratio, shown) => {
-  const row = `| 3 | keep-alive | 64 / 64 | ${ratio} | ${pair} |`;
-  const page = replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio | ops/s |\n${row}`);
-  expect(headlineTable(page, 'en')).toContain(`lease renewals per second, 64 clients | ${shown} | ${ratio} |`);
+  ['1,434; 1,518', '1,434 | 1,518 | 0.94'],
+  ['3,000; 1,500', '3,000 | 1,500 | 2.00'],
+])('shows the pair %s with its own quotient, and without an interval', (pair, shown) => {
+  expect(headlineTable(withRenewals(pair), 'en')).toContain(`lease renewals per second, 64 clients | ${shown} |\n`);
+});
+
+it.each(['1,434', '1,434; 0', '900 ms; 2 s'])('refuses to make a row of %j', (pair) => {
+  expect(() => headlineTable(withRenewals(pair), 'en')).toThrow('have no ratio');
 });
 
 it('refuses results that lack a figure of the README', () => {
