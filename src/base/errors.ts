@@ -54,7 +54,7 @@ export interface ErrorData {
   readonly reason?: string;
 }
 
-/** A failure that a node reports to its client, with a code of the error table. Bugs are InvariantViolations instead. */
+/** A failure that a node reports to its client, with a code of the protocol. A bug throws another error. */
 export class RpcError extends Error {
   override readonly name = 'RpcError';
   readonly kind: ErrorKind;

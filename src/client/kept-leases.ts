@@ -14,7 +14,7 @@ import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
 import { endingCall } from './signatures.ts';
 import { isRecord } from './strict-input.ts';
 
-/** Error: the lease ended or was not renewed in time. Its keys are deleted, or will be. */
+/** The lease has expired, was revoked, or was not renewed in time. Its keys are deleted, or will be. */
 export class LeaseLostError extends SerializableError {
   override readonly name = 'LeaseLostError';
 }

@@ -1,12 +1,16 @@
 /** The generated part of docs/reference/client-api.md. Its sentences are the comments of the source. */
-import { CLIENT_ENTRY, type Declaration, isInput, listClassMembers, listExports, type Member, TESTING_ENTRY } from './declarations.ts';
+import {
+  CLIENT_ENTRY,
+  type Declaration,
+  hasCalls,
+  isError,
+  isInput,
+  listClassMembers,
+  listExports,
+  type Member,
+  TESTING_ENTRY,
+} from './declarations.ts';
 import { code, table } from './markdown.ts';
-
-/** `explore` has a reference of its own. */
-const isExplore = ({ file, name }: Declaration): boolean => file.startsWith('src/lab/') || ['explore', 'World'].includes(name);
-const isError = ({ kind, name }: Declaration): boolean => kind === 'class' && name.endsWith('Error');
-const hasCalls = (declaration: Declaration): boolean =>
-  declaration.name === 'TestCluster' || (declaration.kind === 'class' && !isError(declaration));
 
 function memberTable(head: readonly string[], members: readonly Member[]): string {
   const rows = members.map(({ signature, comment }) => {
@@ -33,7 +37,7 @@ function typeRow({ kind, name, signature, bases, members }: Declaration): readon
 }
 
 function librarySections(title: string, entry: string): readonly string[] {
-  const all = listExports(entry).filter((declaration) => !isExplore(declaration));
+  const all = listExports(entry);
   const functions = all.filter(({ kind }) => kind === 'function');
   const errors = all.filter(isError);
   const types = all.filter((each) => ['interface', 'type'].includes(each.kind) && !isInput(each) && !hasCalls(each));
@@ -50,6 +54,6 @@ function librarySections(title: string, entry: string): readonly string[] {
 }
 
 export const clientSections = (): string =>
-  [...librarySections('the client', CLIENT_ENTRY), ...librarySections('test clusters', TESTING_ENTRY)]
+  [...librarySections('the client', CLIENT_ENTRY), ...librarySections('the test library', TESTING_ENTRY)]
     .filter((part) => part !== '')
     .join('\n\n');

@@ -7,7 +7,7 @@ import { DEFAULT_KEYMAP } from '../../src/console/panes/all.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
 import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
-import { CLIENT_ENTRY, findDeclaration, isInput, listClassMembers, listExports, TESTING_ENTRY } from './declarations.ts';
+import { CLIENT_ENTRY, hasCalls, isError, isInput, listClassMembers, listExports, TESTING_ENTRY } from './declarations.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
 
 const ADVICE = 'Run `npm run docs`, or describe these in a page';
@@ -24,12 +24,9 @@ const MANUAL = MANUAL_PAGES.map(readPage).join('\n');
 
 it('names every function, class, method and option of the libraries', () => {
   const exported = [CLIENT_ENTRY, TESTING_ENTRY].flatMap(listExports);
-  const world = findDeclaration('WorldOf')?.members ?? [];
-  const members = exported.flatMap((each) =>
-    each.kind === 'class' || isInput(each) || each.name === 'TestCluster' ? listClassMembers(each) : [],
-  );
+  const members = exported.flatMap((each) => (hasCalls(each) || isError(each) || isInput(each) ? listClassMembers(each) : []));
   const values = exported.filter(({ kind }) => kind === 'class' || kind === 'function');
-  const names = [...values, ...members, ...world].map(({ name }) => name);
+  const names = [...values, ...members].map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(['ordered', 'readFrom', 'release', 'startCluster', 'budgetMs', 'spawn']));
   expect(missingFrom(MANUAL, names), ADVICE).toEqual([]);
 });
@@ -37,7 +34,10 @@ it('names every function, class, method and option of the libraries', () => {
 it('has a row for every call of the client', () => {
   const page = readPage('docs/reference/client-api.md');
   const calls = [...Object.keys(CLIENT_SIGNATURES), `${RaftKvClient.name}.local`];
-  expect(calls.filter((name) => !new RegExp(`^\\| \`${name}[(<]`, 'm').test(page)), ADVICE).toEqual([]);
+  expect(
+    calls.filter((name) => !new RegExp(`^\\| \`${name}[(<]`, 'm').test(page)),
+    ADVICE,
+  ).toEqual([]);
 });
 
 it('explains every command, with its aliases and flags', () => {

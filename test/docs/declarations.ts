@@ -72,16 +72,17 @@ function commentOf({ text, comments }: Source, node: ESTree.Span): string {
   return [summary.trim(), ...errors].join(' ');
 }
 
-function paramOf(source: Source, param: ESTree.ParamPattern): string {
+function paramOf(source: Source, param: ESTree.ParamPattern, isLast: boolean): string {
   const pattern = param.type === 'AssignmentPattern' ? param.left : param;
   if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern') return textOf(source, param);
   const isOptional = param !== pattern || Boolean(pattern.optional);
-  const name = pattern.type === 'Identifier' ? pattern.name : 'options';
+  const unnamed = isLast ? 'options' : 'selection';
+  const name = pattern.type === 'Identifier' ? pattern.name : unnamed;
   return `${name}${isOptional ? '?' : ''}${textOf(source, pattern.typeAnnotation)}`;
 }
 
 function callOf(source: Source, { typeParameters, params, returnType }: Callable): string {
-  const list = params.map((param) => paramOf(source, param)).join(', ');
+  const list = params.map((param, at) => paramOf(source, param, at === params.length - 1)).join(', ');
   return `${textOf(source, typeParameters)}(${list})${textOf(source, returnType)}`;
 }
 
@@ -107,7 +108,8 @@ function membersOf(source: Source, owner: string, nodes: readonly (ESTree.ClassE
     const { name } = node.key;
     const comment = commentOf(source, node);
     const isHidden = 'accessibility' in node && node.accessibility != null && node.accessibility !== 'public';
-    if (isHidden || name === 'constructor' || comment.includes('@internal') || CLIENT_ONLY.includes(`${owner}.${name}`)) return [];
+    if (isHidden || name === 'constructor' || comment.includes('@internal') || CLIENT_ONLY.includes(`${owner}.${name}`))
+      return [];
     const prefix = 'static' in node && node.static ? `${owner}.` : '';
     return [{ name, signature: prefix + name + type, comment }];
   });
@@ -153,16 +155,29 @@ export function listExports(entry: string): readonly Declaration[] {
   const names = source.statements.flatMap((statement) =>
     statement.type === 'ExportNamedDeclaration' ? statement.specifiers.map(({ exported }) => textOf(source, exported)) : [],
   );
-  return [...declarationsOf(source), ...names.flatMap((name) => findDeclaration(name) ?? [])];
+  return [...declarationsOf(source), ...names.flatMap((name) => findDeclaration(name) ?? [])].map(resolveAlias);
+}
+
+/** An alias such as `World = WorldOf<RaftKvClient>` gets the members of its interface. */
+function resolveAlias(declaration: Declaration): Declaration {
+  const [, generic = ''] = /^(\w+)<\w+>$/.exec(declaration.signature) ?? [];
+  const target = findDeclaration(generic);
+  return target?.kind === 'interface' ? { ...target, name: declaration.name } : declaration;
 }
 
 /** The members of a class after those that it inherits. An override without a comment keeps the inherited one. */
 export function listClassMembers({ bases: [base = ''], members }: Declaration): readonly Member[] {
   const parent = findDeclaration(base);
   const all = new Map((parent === undefined ? [] : listClassMembers(parent)).map((member) => [member.name, member]));
-  for (const member of members) all.set(member.name, { ...member, comment: member.comment || (all.get(member.name)?.comment ?? '') });
+  for (const member of members)
+    all.set(member.name, { ...member, comment: member.comment || (all.get(member.name)?.comment ?? '') });
   return [...all.values()];
 }
+
+export const isError = ({ kind, name }: Declaration): boolean => kind === 'class' && name.endsWith('Error');
+
+export const hasCalls = (declaration: Declaration): boolean =>
+  ['TestCluster', 'World'].includes(declaration.name) || (declaration.kind === 'class' && !isError(declaration));
 
 /** Whether programs pass an interface to the library, as opposed to receiving it. */
 export const isInput = ({ kind, name }: Declaration): boolean =>

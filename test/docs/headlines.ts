@@ -41,7 +41,8 @@ function headlinesOf(results: string): readonly Headline[] {
 function ratioOf([own, etcd]: Figures): string {
   const ratio = numberOf(own) / numberOf(etcd);
   const [ownUnit, etcdUnit] = [own, etcd].map((figure) => figure.split(' ')[1]);
-  if (!Number.isFinite(ratio) || ownUnit !== etcdUnit) throw new Error(`"${own}" and "${etcd}" of bench/results.md have no ratio.`);
+  if (!Number.isFinite(ratio) || ownUnit !== etcdUnit)
+    throw new Error(`"${own}" and "${etcd}" of bench/results.md have no ratio.`);
   return ratio.toFixed(2);
 }
 

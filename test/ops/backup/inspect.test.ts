@@ -12,7 +12,10 @@ async function createDataFolder(mark: Buffer | null): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'raftkv-inspect-'));
   onTestFinished(() => rm(dir, { recursive: true, force: true }));
   const hardState = { term: asTerm(0), votedFor: null, repairFrom: null };
-  const copy = encodeHardStateCopy({ sequence: FIRST_HARD_STATE_SEQUENCE, hardState, durableBatch: 0 }, { clusterId: CLUSTER, nodeId: NODE });
+  const copy = encodeHardStateCopy(
+    { sequence: FIRST_HARD_STATE_SEQUENCE, hardState, durableBatch: 0 },
+    { clusterId: CLUSTER, nodeId: NODE },
+  );
   for (const name of HARD_STATE_FILE_NAMES) await writeFile(join(dir, name), copy);
   if (mark !== null) await writeFile(join(dir, FORMAT_FILE), mark);
   return dir;
