@@ -44,7 +44,7 @@ export type {
 export type { ClaimOptions, LockOptions, OwnedName } from '../client/lock/locks.ts';
 export type { ElectionWinner, Leadership, LeadOptions, NameElection } from '../client/lock/name-election.ts';
 export type { Mirror, MirrorOptions } from '../client/recipes/mirror.ts';
-export type { KeyUpdate, Updated } from '../client/recipes/updater.ts';
+export type { KeyUpdate, Updated, UpdateOptions } from '../client/recipes/updater.ts';
 export type {
   ExpectedOperand,
   KeyCondition,

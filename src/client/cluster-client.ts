@@ -38,7 +38,7 @@ import { withOneLife } from './life.ts';
 import { type LockOptions, Locks, type OwnedName } from './lock/locks.ts';
 import { NameElection } from './lock/name-election.ts';
 import { Mirror, type MirrorOptions } from './recipes/mirror.ts';
-import { type KeyUpdate, type Updated, Updater } from './recipes/updater.ts';
+import { type KeyUpdate, type Updated, type UpdateOptions, Updater } from './recipes/updater.ts';
 import { REAL_RUNTIME, type Runtime } from './runtime.ts';
 import { Watches } from './watch/watches.ts';
 import { ExactlyOnceWriter } from './write/exactly-once-writer.ts';
@@ -164,7 +164,7 @@ export class ClusterClient extends KvClient {
    * Changes a key based on its current value, exactly once. `change` gets the value, or null if there is none, and is called again
    * whenever another write comes first. It returns the new value, null to delete the key, or undefined to leave it as it is.
    */
-  update(key: string, change: KeyUpdate, options: CallOptions = {}): Promise<Updated> {
+  update(key: string, change: KeyUpdate, options: UpdateOptions = {}): Promise<Updated> {
     if (this.#refusesWrites) return failInNextTurn(this.runtime.clock, closedError());
     return this.#updater.update(key, change, options);
   }

@@ -218,10 +218,13 @@ export const CLIENT_SIGNATURES = {
     WATCH,
   ),
   update: call(
-    'await update(key, (value) => newValue, { deadlineMs? })',
+    'await update(key, (value) => newValue, { lease?: await grantLease(ttlMs), deadlineMs? })',
     KEY,
     callback('The change'),
-    options({}, [CONDITION, [LIFETIMES, 'the key keeps its lease; use cas() or transaction() to set another']]),
+    options({ lease: unchecked }, [
+      CONDITION,
+      [LIFETIMES, 'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and pass it as { lease }'],
+    ]),
   ),
   mirror: call(
     'const copy = await mirror(prefix, { onChange?, signal? })',

@@ -106,6 +106,8 @@ it.each([
   ['grantLease', [10], 'in milliseconds'],
   ['put', ['k', 'new', { deadlineMs: 1_800_000_000_000 }], 'a duration'],
   ['put', ['k', 'new', { lease: null }], 'leave it out'],
+  ['update', ['k', String, { lease: null }], 'leave it out'],
+  ['update', ['k', String, { ttlMs: 5_000 }], 'pass it as { lease }'],
   ['put', ['k', { name: 'ann' }], 'JSON.stringify()'],
   ['close', [() => {}], 'No callback'],
 ] as const)('refuses %s %j', async (method, args, cause) => {

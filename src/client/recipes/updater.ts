@@ -8,6 +8,7 @@ import type { KvClient } from '../kv-client.ts';
 import type { CallOptions } from '../kv-types.ts';
 import { jitter } from '../runtime.ts';
 import type { TransactionResult, TransactionStep } from '../transaction.ts';
+import { encodeLease } from '../transaction-codec.ts';
 import { convertKvValueToText, type KvValueInput } from '../values.ts';
 
 type NewValue = KvValueInput | null | undefined;
@@ -15,11 +16,22 @@ type NewValue = KvValueInput | null | undefined;
 /** Returns the new value of a key: null deletes it, and undefined leaves it as it is. It may be called several times. */
 export type KeyUpdate = (value: string | null, kv: KeyValue | null) => NewValue | Promise<NewValue>;
 
+export interface UpdateOptions extends CallOptions {
+  /** The lease to attach the key to, if the update writes a value. Default: the key keeps its lease. */
+  readonly lease?: number | { readonly id: number };
+}
+
 export interface Updated {
   /** The value after the update; null if the key does not exist. */
   readonly value: string | null;
   readonly changed: boolean;
   readonly revision: number;
+}
+
+interface UpdateRequest {
+  readonly key: string;
+  readonly change: KeyUpdate;
+  readonly attach: { readonly lease?: number };
 }
 
 const FIRST_PAUSE_MS = 2;
@@ -43,7 +55,8 @@ export class Updater {
     this.#deadlineMsOf = deadlineMsOf;
   }
 
-  async update(key: string, change: KeyUpdate, options: CallOptions): Promise<Updated> {
+  async update(key: string, change: KeyUpdate, { lease, ...options }: UpdateOptions): Promise<Updated> {
+    const request = { key, change, attach: encodeLease(lease) };
     const { clock } = this.#kv.runtime;
     const deadline = new ClientDeadline(this.#deadlineMsOf(options), options.signal, clock);
     const earlier = this.#tails.get(key);
@@ -59,7 +72,7 @@ export class Updater {
         if (options.deadlineMs == null) deadline.countFrom(this.#advancedAt);
         if (deadline.remainingMs === 0) throw timeoutError(deadline, `It waited for earlier updates of '${key}'.`);
       }
-      const updated = await this.#run(key, change, deadline, options);
+      const updated = await this.#run(request, deadline, options);
       if (this.#tails.get(key) !== tail) this.#advancedAt = clock.now();
       return updated;
     } finally {
@@ -71,7 +84,7 @@ export class Updater {
     await Promise.all(this.#tails.values());
   }
 
-  async #run(key: string, change: KeyUpdate, deadline: ClientDeadline, options: CallOptions): Promise<Updated> {
+  async #run({ key, change, attach }: UpdateRequest, deadline: ClientDeadline, options: CallOptions): Promise<Updated> {
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isPending: true });
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
@@ -79,10 +92,10 @@ export class Updater {
       if (next === TIMED_OUT) throw timeoutError(deadline, `The function that updates '${key}' had not returned.`);
       if (next === undefined || (next === null && kv === null)) return { value: kv?.value ?? null, changed: false, revision };
       const value = next === null ? null : convertKvValueToText(next);
-      const lease = kv?.lease === undefined ? {} : { lease: kv.lease };
-      const step: TransactionStep = next === null ? { delete: key } : { put: key, value: next, ...lease };
+      const step: TransactionStep =
+        next === null ? { delete: key } : { put: key, value: next, ...encodeLease(kv?.lease), ...attach };
       const write = this.#kv.transaction({ compare: [{ key, modRevision: kv?.modRevision ?? 0 }], success: [step] }, rest());
-      const updated = await this.#settle(write, value, (retrying) => this.update(key, change, retrying));
+      const updated = await this.#settle(write, value, (retrying) => this.update(key, change, { ...retrying, ...attach }));
       if (updated !== null) return updated;
       await deadline.sleep(jitter(this.#kv.runtime, pauseMs));
       if (deadline.remainingMs === 0) throw timeoutError(deadline, `Other writes to '${key}' kept coming first.`);

@@ -34,3 +34,33 @@ it('ends a retry by its deadline when the update must start again', () =>
     expect(await world.failureOf(retried)).toMatchObject({ afterMs: 1_000, error: { outcome: 'definite' } });
     expect(calls).toBe(2);
   }));
+
+it('attaches a new value to the given lease, and otherwise keeps the lease of the key', () =>
+  VirtualClients.run(async (kv, world) => {
+    const count = (value: string | null): string => String(Number(value) + 1);
+    const [first, second] = [await kv.grantLease(60_000), await kv.grantLease(2_000)];
+    await kv.update('k', count, { lease: first });
+    await kv.update('k', count);
+    await kv.update('k', () => undefined, { lease: second });
+    expect((await kv.get('k')).kv).toMatchObject({ value: '2', lease: first.id });
+    await kv.update('k', count, { lease: second.id });
+    await world.sleep(3_000);
+    await expect(kv.update('k', count, { lease: second })).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
+    expect((await kv.get('k')).kv).toBeNull();
+  }));
+
+it('sets the lease also when a retry starts the update again', () =>
+  VirtualClients.run(async (kv, world) => {
+    const [other, lease] = [world.connect(), await kv.grantLease(60_000)];
+    let heal = () => {};
+    const change = async (value: string | null) => {
+      if (value !== null) return `after ${value}`;
+      await other.put('k', 'first');
+      heal = world.cut();
+      return 'lost';
+    };
+    const { error } = await world.failureOf(kv.update('k', change, { lease, deadlineMs: 400 }));
+    heal();
+    await (hasRetry(error) ? error.retry() : expect.fail('the outcome is known'));
+    expect((await kv.get('k')).kv).toMatchObject({ value: 'after first', lease: lease.id });
+  }));
