@@ -14,6 +14,7 @@ import type { LeaderFinder } from './leader-finder.ts';
 import { RoundRobin } from './round-robin.ts';
 import { jitter } from './runtime.ts';
 import { SharedPause } from './shared-pause.ts';
+import { Silences } from './silences.ts';
 import { authErrorKindOf } from './survey.ts';
 
 export interface ClientCall {
@@ -111,8 +112,10 @@ export class Caller {
   readonly #finder: LeaderFinder;
   readonly #turns: RoundRobin;
   readonly #overloadPause: SharedPause;
+  readonly #silences: Silences;
 
   constructor(pool: ConnectionPool, finder: LeaderFinder) {
+    this.#silences = new Silences(pool);
     this.#pool = pool;
     this.#finder = finder;
     this.#turns = new RoundRobin(pool.runtime.clock);
@@ -162,7 +165,7 @@ export class Caller {
   async #choose(call: ClientCall, attempts: Attempts): Promise<NodeEndpoint | null> {
     if (call.to === 'leader') return attempts.leader();
     if (call.to === 'each-in-turn') return attempts.nextInTurn((endpoint) => this.#turns.avoids(endpoint));
-    if (call.to === 'anyone') return attempts.anyNode((endpoint) => this.#pool.current(endpoint) !== null);
+    if (call.to === 'anyone') return attempts.anyNode(this.#silences);
     const endpoint = await this.#finder.byId(call.to.node, call.deadline);
     if (endpoint === null && call.deadline.remainingMs > 0) {
       throw new RpcError('INVALID_PARAMS', { detail: `There is no node '${call.to.node}' among the reachable nodes.` });
@@ -171,11 +174,12 @@ export class Caller {
   }
 
   async #connect(endpoint: NodeEndpoint, call: ClientCall, silenceMs: number): Promise<Outcome> {
+    const begunAt = this.#pool.runtime.clock.now();
     try {
       const connection = await call.deadline.within(this.#pool.connect(endpoint), FIRST_SURVEY_MS);
-      return connection === TIMED_OUT
-        ? unreachable(endpoint, 'no connection in time')
-        : this.#send(endpoint, connection, call, silenceMs);
+      if (connection !== TIMED_OUT) return this.#send(endpoint, connection, call, silenceMs);
+      this.#silences.noteUnanswered(endpoint, begunAt);
+      return unreachable(endpoint, 'no connection in time');
     } catch (error) {
       if (isOtherCluster(error) || isClientLimit(error)) return { type: 'unreachable', error };
       return unreachable(endpoint, errorMessageOf(error), authErrorKindOf(error));
@@ -192,6 +196,7 @@ export class Caller {
     const isRelayed = call.forward === undefined && this.#finder.isRelay(endpoint);
     const forward = call.forward ?? isRelayed;
     const params = call.bare ? call.params : { ...call.params, forward, deadlineMs: remainingMs };
+    const sentAt = this.#pool.runtime.clock.now();
     const request = connection.request(call.method, isPipelined ? { ...params, after } : params, remainingMs);
     try {
       // A crowded leader is slow when all its clients call at once, and a search would connect each of them to every node.
@@ -199,27 +204,36 @@ export class Caller {
       for (let waitMs = firstWaitMs; ; waitMs = Math.min(2 * waitMs, this.#pool.stretch(SURVEY_EVERY_MS))) {
         const answer = await deadline.within(request, waitMs);
         if (answer !== TIMED_OUT) {
+          this.#silences.noteAnswer(endpoint);
           if (call.to === 'leader') this.#finder.noteAnswer();
           return { type: 'answer', value: answer };
         }
         if (deadline.remainingMs === 0 || (await this.#givesUpOn(endpoint, call, request, isRelayed))) break;
       }
       gate?.fail(true);
-      this.#noteTimeout(endpoint, call);
+      this.#noteUnanswered(endpoint, call, sentAt);
+      // The response to a call that was aborted early shows that the node is not silent.
+      request.then(
+        () => this.#silences.noteAnswer(endpoint),
+        () => {},
+      );
       return { type: 'silent' };
     } catch (thrown) {
       const error = thrown instanceof RpcError ? thrown : new RpcError('UNKNOWN_OUTCOME', { detail: errorMessageOf(thrown) });
       // Releases up to 0.4.0 refuse `after`. An attempt without it shows whether the write has another fault.
       const mayLackAfter = isPipelined && mayMeanUnknownParameter(error);
       gate?.fail(!mayLackAfter);
-      if (error.kind === 'UNKNOWN_OUTCOME') this.#noteTimeout(endpoint, call);
+      if (error.kind === 'UNKNOWN_OUTCOME') this.#noteUnanswered(endpoint, call, sentAt);
+      else this.#silences.noteAnswer(endpoint);
       return mayLackAfter ? { type: 'held' } : { type: 'error', error };
     }
   }
 
-  #noteTimeout(silent: NodeEndpoint, { deadline, to }: ClientCall): void {
-    const isTimedOut = deadline.remainingMs < TIMER_TOLERANCE_MS && !deadline.cancelled;
-    if (to === 'leader' && isTimedOut && !this.#pool.closed) this.#finder.suspect(silent);
+  #noteUnanswered(endpoint: NodeEndpoint, { deadline, to }: ClientCall, sentAt: number): void {
+    this.#silences.noteUnanswered(endpoint, sentAt);
+    // A program may abort a call at any time, so an abort counts only if the node has been silent for a while.
+    const isTooLate = deadline.cancelled ? this.#silences.isSilent(endpoint) : deadline.remainingMs < TIMER_TOLERANCE_MS;
+    if (to === 'leader' && isTooLate && !this.#pool.closed) this.#finder.suspect(endpoint);
   }
 
   /** Whether to try another node while `silent` has not responded to `request`. */
@@ -339,11 +353,12 @@ class Attempts {
     }
   }
 
-  /** Prefers the presumed leader, then a node with an open connection. */
-  async anyNode(isOpen: (endpoint: NodeEndpoint) => boolean): Promise<NodeEndpoint | null> {
+  /** Among the nodes that are not silent, prefers the presumed leader, then a node with an open connection. */
+  async anyNode(silences: Silences): Promise<NodeEndpoint | null> {
     const fresh = (): readonly NodeEndpoint[] => this.#finder.endpoints.filter((endpoint) => !this.#tried.has(endpoint));
     if (fresh().length === 0) await this.#pause();
-    const left = fresh();
+    const left = silences.prefer(fresh());
+    const isOpen = (endpoint: NodeEndpoint): boolean => this.#pool.current(endpoint) !== null;
     return left.find((each) => each === this.#finder.target) ?? left.find(isOpen) ?? left[0] ?? null;
   }
 
