@@ -13,7 +13,7 @@ const SURROGATES = 0x800;
 const CHARACTERS = 0x110000 - SURROGATES;
 
 /** The least text that is not before `key`; null if all texts are. */
-export function leastTextFrom(key: string): string | null {
+function leastTextFrom(key: string): string | null {
   let valid = 0;
   while (valid < key.length && !isEscapedByteAt(key, valid)) valid += 1;
   if (valid === key.length) return key;

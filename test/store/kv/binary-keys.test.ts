@@ -10,7 +10,7 @@ import { findKeyProblem, sortKeys } from '../../../src/store/kv/key-order.ts';
 import { rangeQueryOf } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { SnapshotSummarizer } from '../../../src/store/kv/snapshot-summarizer.ts';
-import { readPageEndingInText } from '../../../src/store/net/api/text-pages.ts';
+import { endWithTextKey } from '../../../src/store/net/api/text-pages.ts';
 import { BackupEncoder, BackupVerifier } from '../../../src/store/storage/snapshots/backup-format.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 import { searchSize } from '../../support/search-size.ts';
@@ -94,33 +94,35 @@ it('restores a backup, which has no record of binary keys', () => {
   expect([machine.range(ALL_KEYS).kvs, machine.usesBinaryKeys, machine.hash()]).toEqual([kvs, true, machine.recomputedHash()]);
 });
 
-/** Lists all keys as a client that can send only text. */
-async function listWithTextBounds({ machine }: AppliedStore, limit: number, reverse: boolean): Promise<string[]> {
+/** Lists keys as a client that can send only text, until the end or an error. */
+function listWithTextBounds({ machine }: AppliedStore, limit: number, reverse: boolean): { listed: string[]; error?: unknown } {
   const listed: string[] = [];
   for (let bound = {}; ; ) {
-    const params = { ...bound, limit, reverse, consistency: 'stale', forward: false } as const;
-    const { kvs, more } = await readPageEndingInText(
-      params,
-      (query) => machine.range(rangeQueryOf(query), { rows: limit, bytes: 1e6 }) as never,
-    );
-    listed.push(...kvs.map(({ key }) => key));
-    if (!more) return reverse ? listed.reverse() : listed;
+    const page = machine.range(rangeQueryOf({ ...bound, limit, reverse }));
+    try {
+      const { kvs, more } = endWithTextKey(page as never);
+      listed.push(...kvs.map(({ key }) => key));
+      if (!more) return { listed };
+    } catch (error) {
+      return { listed, error };
+    }
     const last = listed.at(-1) ?? '';
     expect(last.isWellFormed()).toBe(true);
     bound = reverse ? { end: last } : { start: `${last}\0` };
   }
 }
 
-it('gives older clients every text key, and every binary key unless such keys fill a page', async () => {
-  await fc.assert(
-    fc.asyncProperty(keys, fc.integer({ min: 1, max: 40 }), fc.boolean(), async (all, limit, reverse) => {
-      const listed = await listWithTextBounds(storeWith(all), limit, reverse);
-      const sorted = inByteOrder(all);
-      const fillsPage = sorted
-        .map((it) => Number(it.isWellFormed()))
-        .join('')
-        .includes('0'.repeat(limit));
-      expect(listed).toEqual(sorted.filter((it) => !fillsPage || it.isWellFormed() || listed.includes(it)));
+it('gives older clients every key, or an error where binary keys fill a page that is not the last', () => {
+  fc.assert(
+    fc.property(keys, fc.integer({ min: 1, max: 40 }), fc.boolean(), (all, limit, reverse) => {
+      const { listed, error } = listWithTextBounds(storeWith(all), limit, reverse);
+      const sorted = reverse ? inByteOrder(all).reverse() : inByteOrder(all);
+      const rest = sorted.slice(listed.length);
+      expect(listed).toEqual(sorted.slice(0, listed.length));
+      if (error === undefined) return void expect(rest).toEqual([]);
+      expect(error).toMatchObject({ kind: 'UPGRADE_NEEDED' });
+      expect(rest.length).toBeGreaterThan(limit);
+      expect(rest.slice(0, limit).filter((it) => it.isWellFormed())).toEqual([]);
     }),
   );
 });

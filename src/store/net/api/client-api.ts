@@ -29,7 +29,7 @@ import { NO_RECOVERY, type RecoveryHandlers } from './recovery-api.ts';
 import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
 import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
-import { readPageEndingInText } from './text-pages.ts';
+import { endWithTextKey } from './text-pages.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
 import { createTransactionHandlers } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
@@ -183,7 +183,7 @@ function readMethods(
     'kv.range': (params, connection) =>
       connection.sendsBinaryKeys
         ? readRange(params, connection)
-        : readPageEndingInText(params, (page) => readRange(page, connection)),
+        : Promise.resolve(readRange(params, connection)).then(endWithTextKey),
     'kv.history': (params, connection) =>
       read('kv.history', params, connection, (store) => {
         const { versions, ...rest } = store.keyHistory({

@@ -3,40 +3,19 @@
  * for the next page by the last key. So a page that is not the last must end with a text key.
  */
 
-import { LIMITS } from '../../../base/limits.ts';
-import { responseBytes } from '../../kv/range.ts';
-import { leastTextFrom } from '../../kv/text-bounds.ts';
-import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
+import { RpcError } from '../../../base/errors.ts';
+import type { RpcMethodResult } from '../../wire/methods.ts';
 
-type Params = RpcMethodParams<'kv.range'>;
 type Page = RpcMethodResult<'kv.range'>;
-type ReadPage = (params: Params) => Page | Promise<Page>;
 
-const isText = ({ key }: { readonly key: string }): boolean => key.isWellFormed();
+const NO_TEXT_KEY =
+  'This page has only keys that are not UTF-8, and this client cannot continue a range after such a key. ' +
+  'Update the client to 0.6.0 or later. A client of your own must send the header X-Raftkv-Binary-Keys: 1.';
 
-/** Where binary keys fill a whole page, those between it and the next text key are left out. `count` includes them. */
-export async function readPageEndingInText(params: Params, read: ReadPage): Promise<Page> {
-  const page = await read(params);
+/** Throws UPGRADE_NEEDED if binary keys fill the page, since the client could continue only by skipping keys. */
+export function endWithTextKey(page: Page): Page {
   if (!page.more) return page;
-  const last = page.kvs.findLastIndex(isText);
-  if (last >= 0) return { ...page, kvs: page.kvs.slice(0, last + 1) };
-  for (let next = page; next.more; ) {
-    const key = next.kvs.at(-1)?.key ?? '';
-    const bound = params.reverse === true ? key : leastTextFrom(key);
-    if (bound === null) break;
-    next = await read({
-      ...params,
-      [params.reverse === true ? 'end' : 'start']: bound,
-      limit: LIMITS.rangeRows,
-      revision: page.revision,
-    });
-    const text = next.kvs.find(isText);
-    if (text !== undefined) return { ...page, kvs: endWith(page.kvs, text) };
-  }
-  return { ...page, more: false };
-}
-
-/** Replaces the last row. A large row comes alone, so that the page fits into a frame. */
-function endWith(rows: Page['kvs'], last: Page['kvs'][number]): Page['kvs'] {
-  return responseBytes(last) > LIMITS.rangeBytes ? [last] : rows.with(-1, last);
+  const last = page.kvs.findLastIndex(({ key }) => key.isWellFormed());
+  if (last < 0) throw new RpcError('UPGRADE_NEEDED', { detail: NO_TEXT_KEY });
+  return { ...page, kvs: page.kvs.slice(0, last + 1) };
 }
