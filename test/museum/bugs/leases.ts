@@ -109,7 +109,7 @@ export const LEASE_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/net/etcd-api/api.ts',
-        find: "if (!isSerializable) await this.#leader.queued(call, 'read', (deadlineMs) => this.#leader.catchUp(deadlineMs));",
+        find: 'if (!isLocal) await this.#leader.confirm(call);',
         replace: '',
       },
     ],

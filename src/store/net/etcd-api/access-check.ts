@@ -6,10 +6,11 @@ import type { Lease } from '../../kv/lease-table.ts';
 import type { Need, TokenLimits } from '../access/token-limits.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import { type Call, timeLeftMs } from './call.ts';
-import { etcdError, ownError } from './errors.ts';
+import type { Call } from './call.ts';
+import { type EtcdError, etcdError, ownError } from './errors.ts';
 import type { LeaderRoute, Response } from './leader-route.ts';
 import { ETCD_NEEDS } from './needs.ts';
+import { isSerializable } from './requests.ts';
 
 const NO_KEYS: ReadonlySet<string> = new Set();
 
@@ -19,10 +20,10 @@ const NO_KEYS: ReadonlySet<string> = new Set();
  */
 export class AccessCheck {
   readonly #service: Pick<NodeKvService, 'peek'>;
-  readonly #leader: Pick<LeaderRoute, 'catchUp'>;
+  readonly #leader: Pick<LeaderRoute, 'confirm'>;
   readonly #log: NetworkLogger;
 
-  constructor(service: Pick<NodeKvService, 'peek'>, leader: Pick<LeaderRoute, 'catchUp'>, log: NetworkLogger) {
+  constructor(service: Pick<NodeKvService, 'peek'>, leader: Pick<LeaderRoute, 'confirm'>, log: NetworkLogger) {
     this.#service = service;
     this.#leader = leader;
     this.#log = log;
@@ -38,9 +39,14 @@ export class AccessCheck {
     respond: (request: never) => Promise<Response>,
   ): Promise<Response> {
     const needs = ETCD_NEEDS[method]?.(request);
-    if (needs?.some(([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id))))
-      await this.#leader.catchUp(timeLeftMs(call));
-    if (!this.#passes(limits, method, needs)) throw etcdError('denied');
+    const readsLeases = needs?.some(([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id)));
+    if (readsLeases) await this.#leader.confirm(call);
+    const refusal = this.#passes(limits, method, needs) ? refuseChosenId(method, request, limits) : etcdError('denied');
+    if (refusal !== null) {
+      // etcd refuses a call only after it has reached a quorum, so health checks take a refusal as proof of one.
+      if (!readsLeases && !isSerializable(method, request)) await this.#leader.confirm(call);
+      throw refusal;
+    }
     if (method === 'LeaseGrant') return respond(withOwnId(request, limits) as never);
     if (method !== 'LeaseTimeToLive') return respond(request);
     const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
@@ -66,8 +72,11 @@ export class AccessCheck {
   };
 }
 
-function withOwnId({ ID, TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
-  if (ID !== 0)
-    throw ownError('denied', `permission denied: the token "${limits.name}" may not choose the id of a lease; send 0`);
+function refuseChosenId(method: MethodName, request: object, { name }: TokenLimits): EtcdError | null {
+  if (method !== 'LeaseGrant' || (request as RequestOf<'LeaseGrant'>).ID === 0) return null;
+  return ownError('denied', `permission denied: the token "${name}" may not choose the id of a lease; send 0`);
+}
+
+function withOwnId({ TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
   return { ID: BigInt(limits.createLeaseId((bytes) => randomBytes(bytes).toString('hex'))), TTL };
 }

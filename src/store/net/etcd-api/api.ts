@@ -18,7 +18,7 @@ import { LeaderRoute, type Response } from './leader-route.ts';
 import { LockService } from './lock-service.ts';
 import { type OpenCallOptions, OpenCalls } from './open-calls.ts';
 import { Reading } from './reading.ts';
-import { allRequests, rangeOf, transactionOf } from './requests.ts';
+import { allRequests, isSerializable, rangeOf, transactionOf } from './requests.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
 import { EtcdStreams } from './streams.ts';
 import { hasChangedKeys } from './writes.ts';
@@ -224,14 +224,13 @@ export class EtcdApi {
     const ops = allRequests(request);
     if (ops.some((op) => op.request_range === undefined)) return this.#leader.call('Txn', request, 'write', call);
     const transaction = transactionOf(request);
-    const isSerializable = ops.length > 0 && ops.every((op) => op.request_range?.serializable);
-    return (await this.#reading(isSerializable, call)).transaction(request, transaction);
+    return (await this.#reading(isSerializable('Txn', request), call)).transaction(request, transaction);
   }
 
-  async #reading(isSerializable: boolean, call: Call): Promise<Reading> {
+  async #reading(isLocal: boolean, call: Call): Promise<Reading> {
     if (this.#service.servingError() !== null) throw etcdError('corrupt');
     await this.#leader.begin();
-    if (!isSerializable) await this.#leader.queued(call, 'read', (deadlineMs) => this.#leader.catchUp(deadlineMs));
+    if (!isLocal) await this.#leader.confirm(call);
     return new Reading(
       () => this.#service.store(),
       (step) => this.#options.pace(call.connection, step),

@@ -71,6 +71,11 @@ export class LeaderRoute {
     }
   }
 
+  /** Catches up on behalf of a call, which proves that a quorum exists. */
+  confirm(call: Call): Promise<void> {
+    return this.queued(call, 'read', (deadlineMs) => this.catchUp(deadlineMs));
+  }
+
   async call<M extends LeaderMethod>(method: M, request: RequestOf<M>, effect: 'read' | 'write', call: Call): Promise<Response> {
     const work = prepareLeaderCall(method, request);
     const runHere = (leftMs: number): Promise<Response> => work(this.#service, leftMs, { connection: call.connection });

@@ -187,3 +187,10 @@ function comparisonOf(compare: Compare): EtcdComparison {
   if (operand >= 0) return { ...keys, result, target, operand: clamp(operand) };
   return { ...keys, result: result === 'greater' || result === 'not-equal' ? 'not-equal' : 'equal', target, operand: NEVER };
 }
+
+/** Whether a node answers the request from its own state, without a quorum. */
+export function isSerializable(method: string, request: object): boolean {
+  if (method === 'Range') return (request as RangeRequest).serializable;
+  const ops = method === 'Txn' ? allRequests(request as TxnRequest) : [];
+  return ops.length > 0 && ops.every((op) => op.request_range?.serializable);
+}
