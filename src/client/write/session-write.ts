@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
 import { estimateJsonUnits } from '../../base/json-size.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { cancellationKeyOf } from '../../store/wire/cancellation.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
@@ -181,8 +182,7 @@ export class SessionWrite {
   async #cancel(time: WriteTime): Promise<void> {
     const { order, runtime } = this.#context;
     this.#hasSentCancel = true;
-    // Nodes of every release accept a delete, also when the store is full. No key has this name.
-    const params = { key: `cancelled-write/${[0, 1].map(() => runtime.random().toString(36).slice(2)).join('')}` };
+    const params = { key: cancellationKeyOf([0, 1].map(() => runtime.random().toString(36).slice(2)).join('')) };
     // The store returns the write's own reply if it has one. A node turns that into an error unless the write is a delete. Up to
     // release 0.2.0, the error is INTERNAL.
     const endsOnInternal = this.request.method !== 'kv.delete';
@@ -202,6 +202,9 @@ export class SessionWrite {
     try {
       this.#succeed(await this.#send(time));
     } catch (error) {
+      const refusal = error instanceof RpcError && error.cause instanceof RpcError ? error.cause : null;
+      // The token has lost a right since the first attempt. The write is in the log, so later writes need not wait for it.
+      if (refusal?.kind === 'FORBIDDEN') return this.#fail(unreadableResult(refusal));
       if (isUnanswered(error)) throw error;
       this.#fail(error);
     }
@@ -321,6 +324,11 @@ export class SessionWrite {
     const why = ['Time ran out before the write was sent.', cause, this.#context.failures().join('; ')];
     return new RpcError(this.#context.isOverloaded() ? 'OVERLOADED' : 'NO_QUORUM', { detail: why.filter(Boolean).join(' ') });
   }
+}
+
+function unreadableResult(refusal: RpcError): RpcError {
+  const detail = `The write has reached the store, but its result cannot be fetched. ${refusal.message}`;
+  return new RpcError('SESSION_EXPIRED', { detail }, { cause: refusal });
 }
 
 /** Whether the write may have been applied, and the store can still tell. */

@@ -8,6 +8,7 @@ import type { Runtime } from '../../../client/runtime.ts';
 import { MemberRoutes } from '../../../ops/cluster/member-routes.ts';
 import { unreachableNode } from '../../../store/net/connect.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
+import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import { SimClock } from '../machine/clock.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../machine/host.ts';
@@ -27,6 +28,8 @@ export class ClientMachine {
   readonly simProcess: SimProcess;
   readonly runtime: Runtime;
   readonly dial: NodeDialer;
+  /** Undefined if the machine has the client token of the cluster. */
+  readonly limitedToken: AccessToken | undefined;
   /** A node to which a firewall rejects this machine's connections. */
   blockedNode: string | null = null;
   readonly #cluster: SimCluster;
@@ -36,6 +39,7 @@ export class ClientMachine {
   constructor(cluster: SimCluster, name: string, random: RandomSource) {
     this.name = name;
     this.#cluster = cluster;
+    this.limitedToken = cluster.limitedTokens.find((token) => token.name === name);
     this.simProcess = new SimProcess(name, new SimClock(cluster.queue, 0), cluster.queue);
     this.runtime = { clock: this.simProcess.clock, random: () => random.next(), warn: () => {} };
     const dial = createNodeDialer(cluster.network.ports.dialHostOf(this.simProcess));
@@ -71,7 +75,7 @@ export class ClientMachine {
     const dial = tap === undefined ? this.dial : withTap(this.dial, tap);
     return new ClusterClient({
       endpoints,
-      token: SIM_TOKENS.client,
+      token: this.limitedToken?.token ?? SIM_TOKENS.client,
       clusterId: SIM_CLUSTER_ID,
       clientName,
       dial,

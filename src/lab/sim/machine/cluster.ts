@@ -4,6 +4,7 @@ import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
 import type { DialHost } from '../../../store/net/connect.ts';
+import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import { FEATURES_FILE } from '../../../store/node/data/features-file.ts';
 import type { CallProbe } from '../../../store/node/host.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
@@ -39,6 +40,8 @@ export interface SimClusterOptions {
   /** Whether several writes may have the same value, which then does not identify its write. Default: false. */
   readonly valuesRepeat?: boolean;
   readonly quotaBytes?: number | null;
+  /** A client machine logs in with the one that has its name. */
+  readonly limitedTokens?: readonly AccessToken[];
   readonly replicaSettings?: SimReplicaSettings;
   readonly differences?: ConfigDifferences;
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
@@ -151,6 +154,10 @@ export class SimCluster {
   }
 
   /** A node may take itself for a voter because of a promotion that the leader's log does not have. */
+  get limitedTokens(): readonly AccessToken[] {
+    return this.#options.limitedTokens ?? [];
+  }
+
   get voters(): readonly SimNode[] {
     const learners = this.leader()?.replica?.coreStatus().configuration.learners ?? [];
     return this.members.filter(({ id, replica }) => !learners.includes(id) && replica?.coreStatus().role !== 'learner');
@@ -432,6 +439,7 @@ export class SimCluster {
       network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
+      limitedTokens: this.limitedTokens,
       callProbeOf: (node) => this.callProbeOf(node),
       mayGetDamagedSnapshot: () => this.#hasDamagedSnapshot,
       onRecovered: (node, recovered) => this.#onRecovered(node, recovered),

@@ -1,6 +1,8 @@
 import { lazyValue } from '../../../base/once.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { readProgramVersion } from '../../../base/text/program-version.ts';
+import type { KeyRule } from '../../../store/net/access/key-rights.ts';
+import { TokenLimits } from '../../../store/net/access/token-limits.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import type { LoadedNodeConfig } from '../../../store/node/config/load-config.ts';
@@ -22,6 +24,11 @@ const ACCESS_TOKENS: readonly AccessToken[] = (['client', 'admin', 'peer'] as co
   name: role,
   token: SIM_TOKENS[role],
 }));
+
+/** Nodes list a client under the name of its token. */
+export function createLimitedToken(name: string, rules: readonly KeyRule[]): AccessToken {
+  return { role: 'client', name, token: `limited-${name}`, limits: new TokenLimits({ name, rules }, `${name}-secret`) };
+}
 
 const programVersion = lazyValue(readProgramVersion);
 
@@ -71,6 +78,7 @@ export function createSimHost({ self, ports, disk, random, probe, log }: SimHost
 export interface SimNodeJson extends SimNodeRaftSettings {
   readonly id: string;
   readonly leaseReads: boolean;
+  readonly limitedTokens?: readonly AccessToken[] | undefined;
   /** A simulated operator can lift the quota without a restart. */
   readonly readQuota: () => number | null;
 }
@@ -95,7 +103,7 @@ export function loadSimConfig(json: SimNodeJson, files: FileReader): LoadedNodeC
       return readQuota() ?? undefined;
     },
   };
-  const secrets = { tokens: SIM_TOKENS, accessTokens: ACCESS_TOKENS, tls: null };
+  const secrets = { tokens: SIM_TOKENS, accessTokens: [...ACCESS_TOKENS, ...(json.limitedTokens ?? [])], tls: null };
   return {
     config,
     dataDir: DATA_DIR,

@@ -4,6 +4,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
 import type { CallProbe, NodeProbe, ProbedParts } from '../../../store/node/host.ts';
 import { type RunningNode, startNode } from '../../../store/node/start-node.ts';
 import { BATCH_FEATURE } from '../../../store/raft/members/features.ts';
@@ -42,6 +43,7 @@ export interface SimNodeOptions {
   readonly snapshotPolicy: Partial<SnapshotPolicy>;
   readonly network: SimNetwork;
   readonly quotaBytes: number | null;
+  readonly limitedTokens?: readonly AccessToken[];
   readonly replicaSettings: SimReplicaSettings;
   readonly callProbeOf: (node: SimNode) => CallProbe | null;
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
@@ -186,7 +188,7 @@ export class SimNode {
 
   start(): void {
     if (this.isRunning || this.#isDisabled) return;
-    const { id, network, queue, random, replicaSettings, settingsOf, onLog } = this.#options;
+    const { id, limitedTokens, network, queue, random, replicaSettings, settingsOf, onLog } = this.#options;
     const self = new SimProcess(this.machine, this.clock, queue);
     this.#life += 1;
     this.#process = self;
@@ -202,7 +204,13 @@ export class SimNode {
       probe: this.#createProbe(self, settings, lifeRandom.fork('raft')),
       log: (_level, message, detail = {}) => self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
     });
-    const json = { ...settings, id, leaseReads: replicaSettings.leaseMs !== undefined, readQuota: () => this.#quotaBytes };
+    const json = {
+      ...settings,
+      id,
+      limitedTokens,
+      leaseReads: replicaSettings.leaseMs !== undefined,
+      readQuota: () => this.#quotaBytes,
+    };
     const firstStart = this.#firstStart && { isNewCluster: true, ...this.#firstStart };
     const onFatal = (error: Error): void => this.#inPromise(self, () => this.#fatal(error));
     this.#started = startNode(host, loadSimConfig(json, host.files), { ...firstStart, onFatal });

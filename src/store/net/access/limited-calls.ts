@@ -1,6 +1,7 @@
 import { isByteText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { cancellationKeyOf, isCancellation } from '../../wire/cancellation.ts';
 import { parseRpcParams } from '../../wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import { REVISION_QUERY } from '../../wire/revision-query.ts';
@@ -18,6 +19,7 @@ export interface LimitedCallOptions {
 
 /** The parameters that several methods share. */
 interface Params {
+  readonly key?: string;
   readonly session?: number | undefined;
   readonly lease?: number | undefined;
   readonly leases?: readonly number[];
@@ -87,7 +89,7 @@ export class LimitedCalls {
   #guard(method: RpcMethodName, handler: RpcHandler): RpcHandler {
     const run = (params: Params, context: RpcCallContext): unknown => {
       const needs = this.#needsOf(method, params);
-      const checked = (): unknown => handler(this.#check(params, needs), context);
+      const checked = (): unknown => handler(this.#check(method, params, needs), context);
       return this.#mustCatchUp(needs) ? this.#catchUp(params, context).then(checked) : checked();
     };
     const adapt = this.#adapters[method] as ((params: Params, run: unknown, context: RpcCallContext) => unknown) | undefined;
@@ -127,10 +129,16 @@ export class LimitedCalls {
   }
 
   /** Throws FORBIDDEN, or returns the parameters for the store. */
-  #check(params: Params, needs: readonly Need<number>[]): Params {
+  #check(method: RpcMethodName, params: Params, needs: readonly Need<number>[]): Params {
+    // A cancellation must take its sequence number, whatever the rules are. The node names the key, so that it deletes none.
+    if (isCancellation(method, params) && !this.#limits.rights.allowsKey('write', params.key ?? ''))
+      return this.#decryptSession({ ...params, key: cancellationKeyOf(this.#options.randomHex(16)) });
     this.#limits.check(needs, this.#findLease);
-    const safe = needs.some((need) => typeof need[1] === 'number') ? this.#replaceMissingLeases(params) : params;
-    return safe.session === undefined ? safe : { ...safe, session: this.#limits.sessions.decrypt(safe.session) };
+    return this.#decryptSession(needs.some((need) => typeof need[1] === 'number') ? this.#replaceMissingLeases(params) : params);
+  }
+
+  #decryptSession(params: Params): Params {
+    return params.session === undefined ? params : { ...params, session: this.#limits.sessions.decrypt(params.session) };
   }
 
   /** Another client could get a missing id before the call is applied. The call must still run, since it may be a retry. */
@@ -160,7 +168,7 @@ export class LimitedCalls {
           await caughtUp;
         }
         // Without the defaults of `params`, a forwarded batch stays within the limits of a frame.
-        writes.push({ method, params: this.#check(unparsed as Params, needs) });
+        writes.push({ method, params: this.#check(method, unparsed as Params, needs) });
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
         refusals.set(writes.length + refusals.size, error);

@@ -42,7 +42,7 @@ export function createLeaseRpcHandlers(
           return { lease, ttlMs: asMillis(ttlMs), ...(alias !== undefined && { alias }) };
         },
       );
-      connection.link?.noteLease(String(granted.lease));
+      connection.link?.noteLease(granted.alias ?? String(granted.lease));
       return granted;
     },
     'lease.revoke': (params, connection) =>
@@ -57,7 +57,7 @@ export function createLeaseRpcHandlers(
         },
       ),
     'lease.keepAlive': (params, { link }) => {
-      for (const lease of params.leases) link?.noteLease(String(lease));
+      for (const lease of params.leases) link?.noteLease(service.peek().leaseIds.publicIdOf(lease));
       return calls.read('lease.keepAlive', params, async (deadlineMs) => ({
         leases: [...(await service.keepAlive(params.leases, deadlineMs))],
       }));

@@ -1,0 +1,65 @@
+/** Limited tokens in virtual time. The client of `inCluster` may write only under `app/`. */
+import { expect, it } from 'vitest';
+import { createSeededRandom } from '../../../../src/base/random.ts';
+import { hasRetry } from '../../../../src/client/call-errors.ts';
+import { ClientMachine } from '../../../../src/lab/sim/clients/client-machine.ts';
+import { createLimitedToken } from '../../../../src/lab/sim/machine/host.ts';
+import { WINDOW } from '../../../../src/store/wire/session-numbers.ts';
+import { inCluster } from '../../../support/in-cluster.ts';
+
+const LIMITED = { limitedTokens: [createLimitedToken('client', [{ right: 'write', prefix: 'app/' }])] };
+const SOON = { deadlineMs: 100 };
+
+it.each(['request', 'response'])('lets a client write on after the %s of a write was lost', (lost) =>
+  inCluster(async ({ kv, cluster, leader }) => {
+    const heal = lost === 'request' ? cluster.network.sever('client', leader.id) : cluster.network.sever(leader.id, 'client');
+    const writes = [kv.put('app/a', 'old', SOON), kv.put('app/b', 'old', SOON), kv.put('forbidden', 'old', SOON)];
+    for (const write of writes) await expect(write).rejects.toMatchObject({ outcome: 'unknown' });
+    cluster.network.reset('client', leader.id);
+    heal();
+    await kv.put('app/a', 'new');
+    await Promise.all(Array.from({ length: WINDOW + 1 }, (_, at) => kv.delete(`app/absent${at}`)));
+    expect((await kv.get('app/a')).kv?.value).toBe('new');
+    expect(cluster.referee.model.versionsOf('forbidden')).toEqual([]);
+  }, LIMITED),
+);
+
+it('deletes no key for a cancellation, and refuses other deletes under its prefix', () =>
+  inCluster(async ({ kv, callAt, leader }) => {
+    const key = 'cancelled-write/abc';
+    await callAt(leader, 'kv.put', { key, value: 'of another application' });
+    expect(await kv.delete(key)).toMatchObject({ deleted: false });
+    expect(await Promise.all([kv.delete(key), kv.delete(`${key}d`)])).toMatchObject([{ deleted: false }, { deleted: false }]);
+    await expect(kv.delete(`${key}/d`)).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+    await expect(kv.deleteRange({ prefix: key })).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+    expect(await callAt(leader, 'kv.get', { key })).toMatchObject({ kv: { version: 1 } });
+  }, LIMITED));
+
+it('lets a client write on if it may no longer fetch the result of an unanswered write', () =>
+  inCluster(async ({ kv, callAt, cluster, leader }) => {
+    const { lease } = (await callAt(leader, 'lease.grant', { ttlMs: 60_000 })) as { lease: number };
+    await callAt(leader, 'kv.put', { key: 'app/shared', value: '', lease });
+    const heal = cluster.network.sever(leader.id, 'client');
+    const error = await kv.put('app/a', 'old', { ...SOON, lease }).catch((thrown: unknown) => thrown);
+    cluster.network.reset('client', leader.id);
+    heal();
+    await callAt(leader, 'kv.put', { key: 'other', value: '', lease });
+    await kv.put('app/a', 'new');
+    const retried = hasRetry(error) ? error.retry() : expect.fail('the outcome is known');
+    await expect(retried).rejects.toMatchObject({
+      kind: 'SESSION_EXPIRED',
+      message: expect.stringContaining('may not use lease'),
+    });
+  }, LIMITED));
+
+it('counts the leases of a limited token for the client that was granted them or renews them', () =>
+  inCluster(async ({ kv, callAt, cluster, leader }) => {
+    const leasesByClient = async () => {
+      const { clients } = (await callAt(leader, 'node.clients', {})) as { clients: { name: string; leases: number }[] };
+      return Object.fromEntries(clients.map(({ name, leases }) => [name, leases]));
+    };
+    const [{ id }] = [await kv.grantLease(60_000), await kv.grantLease(60_000)];
+    expect(await leasesByClient()).toMatchObject({ client: 2 });
+    await new ClientMachine(cluster, 'heir', createSeededRandom(1)).connect().keepLeasesAlive([id]);
+    expect(await leasesByClient()).toMatchObject({ client: 1, heir: 1 });
+  }, LIMITED));
