@@ -3,11 +3,9 @@
  * Only these files are packed: see `files` in package.json. build.mjs runs this after the compiler.
  */
 import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { inDist } from './dist.mjs';
 import { noticesText, notingPackages } from './notices.mjs';
-
-const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 
 /** The program, and the threads and processes that it starts by their file names. */
 const ENTRIES = {
@@ -18,17 +16,17 @@ const ENTRIES = {
 };
 
 await build({
-  input: Object.fromEntries(Object.entries(ENTRIES).map(([name, file]) => [name, DIST + file])),
+  input: Object.fromEntries(Object.entries(ENTRIES).map(([name, file]) => [name, inDist(file)])),
   platform: 'node',
   // React's development build is twice as slow.
   transform: { define: { 'process.env.NODE_ENV': '"production"' } },
   // Ink does without these tools.
   external: ['react-devtools-core'],
   plugins: [notingPackages],
-  output: { dir: DIST, format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name].js', comments: false },
+  output: { dir: inDist(''), format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name].js', comments: false },
 });
 
 await import('./scripts.mjs');
 await import('./library.mjs');
 
-writeFileSync(`${DIST}NOTICES.txt`, noticesText());
+writeFileSync(inDist('NOTICES.txt'), noticesText());

@@ -4,14 +4,13 @@
  */
 import { writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
+import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
 
-const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
-const ENTRIES = { client: `${DIST}cli/client-library.js`, testing: `${DIST}cli/testing/testing-library.js` };
-const REAL_TIME = `${DIST}cli/real-time.js`;
+const ENTRIES = { client: inDist('cli/client-library.js'), testing: inDist('cli/testing/testing-library.js') };
+const REAL_TIME = inDist('cli/real-time.js');
 const BUILTIN = '\0node-';
 
 /** Loads Node's modules without `require`, which does not exist once a user's bundler has made an ES module of this code. */
@@ -72,7 +71,7 @@ await build({
   checks: { ineffectiveDynamicImport: false },
   plugins: [realSleep, builtinsWithoutRequire, notingPackages],
   output: {
-    dir: `${DIST}lib`,
+    dir: inDist('lib'),
     format: 'cjs',
     strict: true,
     entryFileNames: '[name].cjs',
@@ -90,8 +89,8 @@ const withoutBrands = {
   name: 'without-brands',
   transform(code, id) {
     // Other programs may lack the types of Node, and every Buffer is a Uint8Array.
-    if (id === `${DIST}base/byte-text.d.ts`) return code.replaceAll(': Buffer;', ': Uint8Array;');
-    if (id !== `${DIST}base/brand.d.ts`) return null;
+    if (id === inDist('base/byte-text.d.ts')) return code.replaceAll(': Buffer;', ': Uint8Array;');
+    if (id !== inDist('base/brand.d.ts')) return null;
     const plain = code.replace(/= Brand<(string|number), '\w+'>;/g, '= $1 & {};');
     if (/= Brand</.test(plain)) throw new Error(`${id} has a brand that is not taken out`);
     return plain;
@@ -123,9 +122,9 @@ async function bundleDeclarations(file, external = []) {
 
 const CLIENT_IMPORT = /[./\w]*\/client-library\.[jt]s/;
 const types = {
-  client: await bundleDeclarations(`${DIST}cli/client-library.d.ts`),
+  client: await bundleDeclarations(inDist('cli/client-library.d.ts')),
   // They import the types of the client, whose classes must be declared once.
-  testing: (await bundleDeclarations(`${DIST}cli/testing/testing-library.d.ts`, [CLIENT_IMPORT])).replace(
+  testing: (await bundleDeclarations(inDist('cli/testing/testing-library.d.ts'), [CLIENT_IMPORT])).replace(
     CLIENT_IMPORT,
     './client.cjs',
   ),
@@ -133,9 +132,9 @@ const types = {
 
 for (const [name, text] of Object.entries(types)) {
   const code = `./lib/${name}.cjs`;
-  const exported = Object.keys(createRequire(DIST)(code)).join(', ');
+  const exported = Object.keys(createRequire(inDist(''))(code)).join(', ');
   // For `Symbol.asyncDispose`, whatever library the program is compiled against.
-  writeFileSync(`${DIST}lib/${name}.d.cts`, `/// <reference lib="esnext.disposable" />\n${text}`);
-  writeFileSync(`${DIST}${name}.js`, `export { ${exported} } from "${code}";\n`);
-  writeFileSync(`${DIST}${name}.d.ts`, `export * from "${code}";\n`);
+  writeFileSync(inDist(`lib/${name}.d.cts`), `/// <reference lib="esnext.disposable" />\n${text}`);
+  writeFileSync(inDist(`${name}.js`), `export { ${exported} } from "${code}";\n`);
+  writeFileSync(inDist(`${name}.d.ts`), `export * from "${code}";\n`);
 }

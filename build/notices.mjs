@@ -15,7 +15,7 @@ export const notingPackages = {
   name: 'noting-packages',
   generateBundle(_, bundle) {
     for (const { moduleIds = [] } of Object.values(bundle)) {
-      for (const id of moduleIds) if (id.includes('/node_modules/')) folders.add(packageFolder(id.replace(/^\0|\?.*$/g, '')));
+      for (const id of moduleIds) if (/[/\\]node_modules[/\\]/.test(id)) folders.add(packageFolder(id.replace(/^\0|\?.*$/g, '')));
     }
   },
 };

@@ -3,11 +3,11 @@
  * scripts: npm warns about a `prepare` script when it installs a tarball. It has no dependencies either, since the
  * bundles contain them.
  */
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runNpm } from './run-npm.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const destination = resolve(process.argv[2] ?? '.');
@@ -20,7 +20,7 @@ try {
   for (const path of [...manifest.files, 'LICENSE', 'README.md'])
     cpSync(join(ROOT, path), join(staging, path), { recursive: true });
   writeFileSync(join(staging, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  execFileSync('npm', ['pack', '--loglevel=warn', '--pack-destination', destination], { cwd: staging, stdio: 'inherit' });
+  process.exitCode = runNpm(['pack', '--loglevel=warn', '--pack-destination', destination], { cwd: staging, stdio: 'inherit' });
 } finally {
   rmSync(staging, { recursive: true });
 }

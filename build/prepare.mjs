@@ -10,6 +10,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { runNpm } from './run-npm.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const { npm_config_cache: cache = '', npm_config_global, npm_config_install_links, npm_config_location } = process.env;
@@ -18,7 +19,7 @@ const { npm_command: command = '', npm_config_local_prefix: project = '' } = pro
 const isGlobal = npm_config_global === 'true' || npm_config_location === 'global';
 const isTemporaryClone = existsSync(cache) && ROOT.startsWith(realpathSync(cache));
 const isOwnProject = !isGlobal && existsSync(project) && realpathSync(project) === realpathSync(ROOT);
-const isPacking = ['pack', 'publish'].includes(command);
+const isPacking = command === 'pack';
 const needsFreshBuild = isPacking || (isOwnProject && ['ci', 'install'].includes(command));
 
 // npm would link the global folder to its temporary clone, delete the clone and report success.
@@ -36,5 +37,5 @@ if (needsFreshBuild || !existsSync(`${ROOT}dist/cli/main.js`)) {
   const args = existsSync(`${ROOT}node_modules/typescript`) ? build : install;
   // npm refuses this setting of a global installation inside a project.
   const env = { ...process.env, npm_config_allow_scripts: undefined };
-  process.exit(spawnSync('npm', args, { cwd: ROOT, env, stdio: 'inherit' }).status ?? 1);
+  process.exit(runNpm(args, { cwd: ROOT, env, stdio: 'inherit' }));
 }

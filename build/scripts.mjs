@@ -1,10 +1,8 @@
 /** Bundles the one-shot commands and the node as scripts, which src/cli/script-bundle.ts runs. What every run needs is in the first. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
-
-const DIST = fileURLToPath(new URL('../dist/', import.meta.url));
 
 /** Modules that the source imports late, but that a command on a local cluster always needs. */
 const ALWAYS_NEEDED = [
@@ -16,16 +14,18 @@ const ALWAYS_NEEDED = [
   'ops/cluster/files/file-schemas',
 ];
 
+const quoted = (name) => JSON.stringify(inDist(`${name}.js`));
+
 const MODULES = {
   // Code that zod generates at run time is in no cache. The setting must precede the first schema.
   '\0jitless': "import { config } from 'zod'; config({ jitless: true });",
-  '\0main': `import '\0jitless'; export * from '${DIST}cli/run-process.js';${ALWAYS_NEEDED.map((name) => `import '${DIST}${name}.js';`).join('')}`,
+  '\0main': `import '\0jitless'; export * from ${quoted('cli/run-process')};${ALWAYS_NEEDED.map((name) => `import ${quoted(name)};`).join('')}`,
   // The commands with a process of their own stay outside. Loading one passes the command line to the whole program.
-  [`${DIST}cli/loaders.js`]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
+  [inDist('cli/loaders.js')]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
 };
 
 await writeScripts('one-shot', '\0main');
-await writeScripts('node', `${DIST}store/node/main.js`);
+await writeScripts('node', inDist('store/node/main.js'));
 
 async function writeScripts(folder, main) {
   const { output } = await build({
@@ -49,10 +49,10 @@ async function writeScripts(folder, main) {
     },
     write: false,
   });
-  mkdirSync(DIST + folder);
+  mkdirSync(inDist(folder));
   for (const { code, fileName } of output) {
     // As ASCII, a script takes one byte for each character in memory, and needs no decoding.
     const ascii = code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-    writeFileSync(`${DIST}${folder}/${fileName}`, `(function (exports, require, __filename, runWholeProgram) {\n${ascii}\n})\n`);
+    writeFileSync(inDist(`${folder}/${fileName}`), `(function (exports, require, __filename, runWholeProgram) {\n${ascii}\n})\n`);
   }
 }
