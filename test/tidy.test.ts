@@ -69,7 +69,7 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
     'net/(?:etcd-api/|(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts)',
     'node/(?:process/real-|check/|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/process/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
-    'node/(?:main|config/load-config|config/secret-file|log/node-log|process/ready-descriptor|report/lazy-metrics)\\.ts',
+    'node/(?:main|config/load-config|config/secret-file|log/node-log|process/(?:ready-descriptor|deleted-cluster)|report/lazy-metrics)\\.ts',
   ].join('|'),
 );
 /** A file is split by idea, not by length. This bound only catches one that has several. */

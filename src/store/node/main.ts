@@ -11,6 +11,7 @@ import { RecentErrors } from './health/recent-errors.ts';
 import { RunHistory } from './health/run-history.ts';
 import { createNodeLogger, ignoreStreamErrors } from './log/node-log.ts';
 import type { NodeStartConfirmations, NodeStartOptions } from './node-context.ts';
+import { CLUSTER_FILE_ENV_VARIABLE, watchForDeletedCluster } from './process/deleted-cluster.ts';
 import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './process/ready-descriptor.ts';
 import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
@@ -55,6 +56,9 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   process.on('SIGCONT', () => node?.readFaultPlan());
   // A node that is still reading its store has read the old tokens, so the reload waits for it.
   process.on('SIGHUP', () => void credentials.promise.then((watch) => watch.reload()));
+  const clusterFile = process.env[CLUSTER_FILE_ENV_VARIABLE];
+  if (clusterFile !== undefined)
+    watchForDeletedCluster(clusterFile, realClock, () => fatal(new Error('the folder of the cluster was deleted')));
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { poll } from '../../../base/wait.ts';
 import { RUNS_FILE } from '../../../store/node/health/runs-file.ts';
+import { CLUSTER_FILE_ENV_VARIABLE } from '../../../store/node/process/deleted-cluster.ts';
 import type { NodeProcessState } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
@@ -74,6 +75,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
     logFile: clusterFilePaths.log(dir, id),
     // The node's folder is the working directory of its process, which is recognised by it, even after the folder was moved.
     folder: clusterFilePaths.node(dir, id),
+    variables: { [CLUSTER_FILE_ENV_VARIABLE]: resolve(clusterFilePaths.cluster(dir)) },
   };
   const etcdConfig = resolve(clusterFilePaths.etcdConfig(dir, id));
   const nodeArguments = launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true);

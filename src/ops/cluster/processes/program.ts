@@ -26,6 +26,8 @@ export interface DetachedCliOptions {
   /** Working directory of the program to start. Default: the current one, or the root in a user's program. */
   readonly folder?: string;
   readonly piped?: boolean;
+  /** Variables that the program gets in addition to those of this process. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -69,14 +71,14 @@ function spawnDetached(
   program: string,
   args: readonly string[],
   logFd: number,
-  { folder, piped = false }: DetachedCliOptions,
+  { folder, piped = false, variables }: DetachedCliOptions,
 ): Promise<DetachedCliProcess> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       detached: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
       stdio: [piped ? 'pipe' : 'ignore', logFd, logFd],
-      env: childEnvironment(),
+      env: { ...childEnvironment(), ...variables },
     });
     child.once('error', reject);
     child.once('spawn', () => {
