@@ -35,6 +35,15 @@ function launch(args: readonly string[]): ChildProcess {
   return child;
 }
 
+/** Resolves with the standard error of a process as soon as that mentions the console. */
+function firstError({ stderr }: ChildProcess): Promise<string> {
+  let text = '';
+  stderr?.on('data', (chunk: Buffer) => {
+    text += chunk.toString();
+  });
+  return until(() => text.includes('console') && text);
+}
+
 async function runExternalProgram(args: readonly string[], input = ''): Promise<CommandRun> {
   const child = launch(args);
   const texts = { out: '', err: '' };
@@ -201,6 +210,8 @@ describe('a cluster on the command line', () => {
     createInterface({ input: child.stdout }).on('line', (line) => documents.push(JSON.parse(line)));
     await until(() => documents[0] ?? null);
     expect(documents[0]).toMatchObject({ type: 'status', status: { cluster: 'default' } });
+    expect(await firstError(child)).toMatch(/console cannot open, because the output is not a terminal.*Ctrl-C.*--detach/s);
+    expect(await firstError(launch(['attach']))).toMatch(/console cannot open.*use status/s);
     expect((await run(['attach', 'nowhere'])).exit).toBe(1);
     const watcher = launch(['attach', '--plain']);
     const said: string[] = [];

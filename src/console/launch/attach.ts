@@ -1,7 +1,7 @@
 import { UsageError } from '../../base/usage-error.ts';
 import { isClusterUrl } from '../../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, GlobalCliOptions } from '../../ops/terminal/io.ts';
-import { preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from './open-console.ts';
+import { explainMissingScreen, preloadConsole, showClusterUntilExit, waitForInitialClusterStatus } from './open-console.ts';
 
 export async function runAttachCommand(invocation: CliCommandInvocation<'attach'>): Promise<number> {
   const { io, args, flags } = invocation;
@@ -10,6 +10,7 @@ export async function runAttachCommand(invocation: CliCommandInvocation<'attach'
   // Loads the console's modules while the cluster answers: both take about the same time.
   preloadConsole(invocation);
   const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
+  explainMissingScreen(invocation, 'To see the state once and return, use status instead of attach.');
   await waitForInitialClusterStatus(driver);
   return showClusterUntilExit(invocation, driver, { writable: flags.write });
 }

@@ -21,8 +21,23 @@ function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
 
 type ConsoleInvocation = CliCommandInvocation & { readonly flags: Partial<ConsoleFlags> };
 
-export function hasInteractiveTerminal({ io }: CliCommandInvocation): boolean {
-  return io.out.isTTY === true && io.input.isTTY === true && io.env['TERM'] !== 'dumb';
+export function hasInteractiveTerminal(invocation: CliCommandInvocation): boolean {
+  return whyNoScreen(invocation) === null;
+}
+
+function whyNoScreen({ io }: CliCommandInvocation): string | null {
+  if (io.out.isTTY !== true) return 'the output is not a terminal';
+  if (io.input.isTTY !== true) return 'the input is not a terminal';
+  return io.env['TERM'] === 'dumb' ? 'TERM is dumb' : null;
+}
+
+/** Tells a user who has expected the console why lines appear instead, and how to get a command that returns. */
+export function explainMissingScreen(invocation: ConsoleInvocation, advice: string): void {
+  const cause = whyNoScreen(invocation);
+  if (cause === null || invocation.globals.json || invocation.flags.plain === true) return;
+  invocation.io.err.write(
+    `The console cannot open, because ${cause}. This command prints the cluster's events until you press Ctrl-C.\n${advice}\n`,
+  );
 }
 
 /** Whether the user works with a screen reader: the option --screen-reader or Ink's variable INK_SCREEN_READER is set. */

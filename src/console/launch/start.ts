@@ -58,12 +58,13 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
-  const [{ openAnyLocalCluster: openCluster }, { waitForInitialClusterStatus: firstPoll, showClusterUntilExit: watchCluster }] =
+  const [{ openAnyLocalCluster }, { explainMissingScreen, showClusterUntilExit, waitForInitialClusterStatus }] =
     await importConsole();
-  const opened = await openCluster(started.file.name, { ...homeOption(globals), ...started.hold });
+  explainMissingScreen(invocation, 'To leave the nodes running and return at once, add --detach.');
+  const opened = await openAnyLocalCluster(started.file.name, { ...homeOption(globals), ...started.hold });
   const driver = protectWrites(opened, { env: io.env, isOpen: true });
-  await firstPoll(driver);
-  return watchCluster(invocation, driver, { startsTraffic: flags.traffic });
+  await waitForInitialClusterStatus(driver);
+  return showClusterUntilExit(invocation, driver, { startsTraffic: flags.traffic });
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
