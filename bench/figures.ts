@@ -7,14 +7,18 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LIMITS } from '../src/base/limits.ts';
 import { ClusterClient } from '../src/client/cluster-client.ts';
 import { readAccessToken, readClusterConfig } from '../src/ops/cluster/files/directory.ts';
+import { STORE_ENGINE } from '../src/ops/cluster/launch/engine.ts';
 import { startCluster, stopCluster } from '../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../src/ops/cluster/processes/processes.ts';
+import { LOCAL_ETCD_CLUSTER_ENGINE } from '../src/ops/etcd/local-etcd.ts';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
+import { etcdMissing } from './etcd/etcd-cluster.ts';
 import { type Loss, leaderOf, lose, regain, untilCaughtUp } from './leader-loss.ts';
-import { record } from './samples.ts';
+import { formatSamples, printMarkdown, record, tableHead, tableRow } from './samples.ts';
 
 const PROGRAM = join(import.meta.dirname, '../bin/raftkv-tui.js');
 
@@ -93,22 +97,35 @@ function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / 100;
 }
 
-/** Processor time of every node while nobody asks for anything, and its resident memory. */
+const residentMiB = (pid: number): number =>
+  Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024;
+
+/** A new node compiles its code for about this long, even if it is idle. */
+const IDLE_WARM_UP_MS = 60_000;
+
+/** The processor time and memory of clusters without clients. Both stores run at once, with the same heartbeats and timeouts. */
 async function idle(): Promise<void> {
-  const name = 'idle';
-  const { dir, file } = await startCluster({ home, name, count: nodes });
-  const pids = await Promise.all(file.nodes.map(async ({ id }) => (await findNodeProcess(dir, id)).pid ?? 0));
-  await sleep(3_000);
-  const before = pids.map(cpuSeconds);
+  const { heartbeatMs, electionMs } = LIMITS;
+  const engines = etcdMissing() === null ? [STORE_ENGINE, LOCAL_ETCD_CLUSTER_ENGINE] : [STORE_ENGINE];
+  const names = engines.map((_, at) => `idle-${at}`);
+  const clusters: number[][] = [];
+  for (const [at, engine] of engines.entries()) {
+    const { dir, file } = await startCluster({ home, name: `idle-${at}`, count: nodes, engine, heartbeatMs, electionMs });
+    clusters.push(await Promise.all(file.nodes.map(async ({ id }) => (await findNodeProcess(dir, id)).pid ?? 0)));
+  }
+  await sleep(IDLE_WARM_UP_MS);
   const seconds = Number(values.seconds);
-  await sleep(seconds * 1_000);
-  const shares = pids.map((pid, i) => ((cpuSeconds(pid) - (before[i] ?? 0)) / seconds) * 100);
-  const memory = pids.map((pid) => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024);
-  record(`each of ${nodes} idle nodes: processor`, shares, '% of a core');
-  record(`each of ${nodes} idle nodes: resident`, memory, 'MiB');
-  console.log(`idle for ${seconds} s, % of a core per node: ${shares.map((share) => share.toFixed(2)).join(' ')}`);
-  console.log(`resident memory per node, MiB: ${memory.map((mib) => mib.toFixed(0)).join(' ')}`);
-  await stopCluster({ home, name });
+  const usedSeconds = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const shares: number[][] = clusters.map(() => []);
+  for (let trial = 0; trial < Math.min(trials, 5); trial += 1) {
+    const before = clusters.map(usedSeconds);
+    await sleep(seconds * 1_000);
+    for (const [at, pids] of clusters.entries()) shares[at]?.push((100 * (usedSeconds(pids) - (before[at] ?? 0))) / seconds);
+  }
+  printMarkdown(tableHead([`${nodes} idle nodes, median (range)`, ...['this store', 'etcd'].slice(0, engines.length)]));
+  printMarkdown(tableRow(['processor time of all nodes', ...shares.map((each) => formatSamples(each, '% of a core'))]));
+  printMarkdown(tableRow(['memory of each node', ...clusters.map((pids) => formatSamples(pids.map(residentMiB), 'MiB'))]));
+  for (const name of names) await stopCluster({ home, name });
 }
 
 try {

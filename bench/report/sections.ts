@@ -36,8 +36,8 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     outages: [
       { command: `etcd-outages --only launch,kill,pause ${trials}`, seconds: 10 + 15 * rounds },
       { command: `figures cut --nodes 3 ${trials}`, seconds: 2 + 2 * rounds },
-      { command: `figures idle --nodes 5 --seconds ${rounds * seconds}`, seconds: 6 + rounds * seconds },
     ],
+    idle: [{ command: `figures idle --nodes 5 ${trials} --seconds ${2 * seconds}`, seconds: 70 + 2 * rounds * seconds }],
     overload: [{ command: 'overload', times: rounds, seconds: 95 }],
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
     restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) }],

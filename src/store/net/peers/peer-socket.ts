@@ -49,6 +49,8 @@ export class PeerSocket {
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
   #pingText = '';
+  /** An idle peer repeats the same report, which is decoded only once. */
+  #lastReport: { readonly text: string; readonly report: DiskReport } | null = null;
 
   constructor(socket: FrameSocket, options: PeerSocketOptions) {
     const { host, peer, pingMs, log } = options;
@@ -171,9 +173,10 @@ export class PeerSocket {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
     const { onMessage, onReport, self, peer, log } = this.#options;
-    const report = decodeDiskReport(text);
+    const report = text === this.#lastReport?.text ? this.#lastReport.report : decodeDiskReport(text);
     this.#noteFrame(report !== null);
     if (report !== null) {
+      this.#lastReport = { text, report };
       onReport?.(report);
       return;
     }

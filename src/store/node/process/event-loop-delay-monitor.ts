@@ -3,6 +3,22 @@ import { LATE_PING_MS } from '../../replica/health.ts';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;
+/** The interval while the loop is idle and punctual. Each sample wakes the process, which is a large part of its cost then. */
+const IDLE_INTERVAL_MS = 100;
+/** The loop counts as idle once it has been neither late nor busy for this long. */
+const IDLE_AFTER_MS = 1_000;
+/** Timers of an idle loop fire within this time. */
+const PUNCTUAL_MS = 10;
+/** An idle loop works for less than this share of an interval. */
+const IDLE_ACTIVE_SHARE = 0.3;
+
+interface LoopTimes {
+  readonly nowMs: number;
+  /** The total time that the loop has spent outside of waiting for events. */
+  readonly activeMs: number;
+}
+
+const readLoopTimes = (): LoopTimes => ({ nowMs: performance.now(), activeMs: performance.eventLoopUtilization().active });
 
 /**
  * Measures the delay of the event loop in windows of ten seconds. Node's `monitorEventLoopDelay` does not fit: a reset makes it
@@ -11,14 +27,24 @@ const RESOLUTION_MS = 20;
 export class EventLoopDelayMonitor {
   /** Nanoseconds between the samples of the current window. */
   readonly #histogram = createHistogram();
-  readonly #timer: NodeJS.Timeout;
-  #sampledAt = performance.now();
-  #windowStartedAt = this.#sampledAt;
+  readonly #windowMs: number;
+  readonly #readTimes: () => LoopTimes;
+  #timer: NodeJS.Timeout;
+  #intervalMs = RESOLUTION_MS;
+  #sampled: LoopTimes;
+  #windowStartedAt: number;
+  /** The time of the last sample that was late, or that ended a busy interval. */
+  #disturbedAt: number;
   #stalledMs = 0;
   #last = { p99Ms: 0, maxMs: 0 };
 
-  constructor(windowMs: number = WINDOW_MS) {
-    this.#timer = setInterval(() => this.#sample(windowMs), RESOLUTION_MS).unref();
+  constructor(windowMs: number = WINDOW_MS, readTimes: () => LoopTimes = readLoopTimes) {
+    this.#windowMs = windowMs;
+    this.#readTimes = readTimes;
+    this.#sampled = readTimes();
+    this.#disturbedAt = this.#sampled.nowMs;
+    this.#windowStartedAt = this.#sampled.nowMs;
+    this.#timer = this.#startTimer();
   }
 
   /** The delay beyond the sampling interval: the larger values of the current and the last complete window. */
@@ -33,18 +59,34 @@ export class EventLoopDelayMonitor {
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
   }
 
-  #sample(windowMs: number): void {
-    const now = performance.now();
-    this.#histogram.record(Math.max(1, Math.round((now - this.#sampledAt) * 1e6)));
-    this.#stalledMs += Math.max(0, now - this.#sampledAt - LATE_PING_MS);
-    this.#sampledAt = now;
-    if (now - this.#windowStartedAt < windowMs) return;
-    this.#windowStartedAt = now;
+  #startTimer(): NodeJS.Timeout {
+    return setTimeout(() => this.#sample(), this.#intervalMs).unref();
+  }
+
+  #sample(): void {
+    const times = this.#readTimes();
+    const lateMs = times.nowMs - this.#sampled.nowMs - this.#intervalMs;
+    const activeMs = times.activeMs - this.#sampled.activeMs;
+    // A long turn may begin and end within an idle interval. Only the active time shows its length then.
+    this.#record(Math.max(RESOLUTION_MS + lateMs, activeMs));
+    // An idle interval stands for several punctual samples, so that the percentile keeps its meaning.
+    for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS) this.#record(RESOLUTION_MS);
+    this.#sampled = times;
+    if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs) this.#disturbedAt = times.nowMs;
+    this.#intervalMs = times.nowMs - this.#disturbedAt > IDLE_AFTER_MS ? IDLE_INTERVAL_MS : RESOLUTION_MS;
+    this.#timer = this.#startTimer();
+    if (times.nowMs - this.#windowStartedAt < this.#windowMs) return;
+    this.#windowStartedAt = times.nowMs;
     this.#last = this.#read();
     this.#histogram.reset();
+  }
+
+  #record(gapMs: number): void {
+    this.#histogram.record(Math.max(1, Math.round(gapMs * 1e6)));
+    this.#stalledMs += Math.max(0, gapMs - LATE_PING_MS);
   }
 
   #read(): { readonly p99Ms: number; readonly maxMs: number } {
