@@ -103,7 +103,8 @@ describe('etcdctl', needs('etcdctl'), () => {
     await ours.release();
     const held = await waiting;
     expect(await client.tryLock('line')).toBeNull();
-    expect(await shell(cluster, 'timeout -s INT 1 etcdctl lock line echo locked 2>/dev/null || echo waited')).toBe('waited');
+    const interrupted = 'etcdctl lock line echo locked 2>/dev/null & sleep 1; kill $! && echo waited; wait';
+    expect(await shell(cluster, interrupted)).toBe('waited');
     await service.call('Unlock', held);
     await (await client.lock('line')).release();
   });

@@ -75,7 +75,7 @@ const EDITS: Table<string> = [
   // No node of the scene has halted, so `trust` refuses.
   [/^raftkv-tui trust .*/, "$& 2>&1 | grep 'not halted'"],
   // The reader waits for an election, during which `status` exits with 4.
-  [/^raftkv-tui status --cluster real$/, "timeout 60 sh -c 'until $&; do sleep 0.2; done'"],
+  [/^raftkv-tui status --cluster real$/, '(tries=0; until $&; do [ $((tries += 1)) -lt 200 ] || exit 1; sleep 0.2; done)'],
   // With `:?`, the shell refuses a line whose address the scene has not set. `init` and `restore` connect to no address.
   [/(?<! (?:init|restore) .*)host(\d):7000/g, `127.0.0.1:$\{PORT$1:?}`],
   [/host(\d):2379/g, `$\{ETCD$1:?}`],

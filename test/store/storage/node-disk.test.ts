@@ -61,7 +61,7 @@ describe('the log on a real disk', () => {
 
   it('writes durably into a file that has another name by now, and closes all that it opened', async () => {
     const [before, after] = [join(dir, 'before'), join(dir, 'after')];
-    const descriptors = async (): Promise<number> => (await readdir('/proc/self/fd').catch(() => [])).length;
+    const descriptors = async (): Promise<number> => (await readdir('/dev/fd')).length;
     const atFirst = await descriptors();
     const file = await new Promise<DiskFile>((resolve, reject) =>
       nodeFsDisk.create(before, (error, created) => (error === null ? resolve(created) : reject(error))),

@@ -1,21 +1,17 @@
-import { readdirSync, readlinkSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { closeNodeStorage, openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
 import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
+import { listOpenInodes } from '../../../support/open-files.ts';
 import { configure, root, setUpRealNodes } from '../real-nodes.ts';
 
 setUpRealNodes();
 
 function listOpenFiles(dir: string) {
-  return readdirSync('/proc/self/fd').flatMap((descriptor) => {
-    try {
-      return [readlinkSync(`/proc/self/fd/${descriptor}`)].filter((path) => path.startsWith(dir));
-    } catch {
-      return [];
-    }
-  });
+  const open = listOpenInodes();
+  return readdirSync(dir).filter((name) => open.includes(statSync(join(dir, name)).ino));
 }
 
 it('ends the work on a snapshot before the folder is given to the next run', async () => {
