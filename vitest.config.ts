@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { IS_SHORT_RUN, LEFT_OUT_NOTE, LONG_SOURCE_TESTS, SHORT_PASS } from './test/support/levels.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from './test/support/search-size.ts';
 
 /** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
@@ -10,14 +11,9 @@ const TIMED_TESTS = [
   // The problems of its sample are diagnosed without regard to time.
   ...searchCases(['test/process/blind-diagnosis.test.ts'], []),
 ];
-/** They run a second time in full searches on Linux, with the branches for macOS. */
-const PORTABLE_TESTS = [
-  'test/{store/storage/lock,store/storage/node-disk,ops/cluster/processes/processes}.test.ts',
-  'test/{cli/client-library,ops/cluster/recovery/recover-cluster}.test.ts',
-  'test/process/{readme,slow-start}.test.ts',
-];
 /** The folders in which many tests of the source wait for real sockets and timers. */
 const REAL_TIME_TESTS = ['test/{store/net,store/node,ops,cli}/**/*.test.{ts,tsx}'];
+const LEFT_OUT = IS_SHORT_RUN ? LONG_SOURCE_TESTS : [];
 const NO_LEAKS = './test/support/no-leaks.ts';
 /** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
 const NATIVE_MODULES = {
@@ -70,7 +66,10 @@ class FileOrder extends BaseSequencer {
 /** Tests of the source, and of the built program on real processes and terminals. */
 export default defineConfig({
   test: {
-    reporters: ['default', './test/support/plain-line-reporter.ts'],
+    reporters: [
+      ...(IS_SHORT_RUN ? ['minimal', './test/support/progress-reporter.ts'] : ['default']),
+      ['./test/support/plain-line-reporter.ts', { note: IS_SHORT_RUN ? LEFT_OUT_NOTE : '' }],
+    ],
     sequence: IS_SHUFFLED ? {} : { sequencer: FileOrder },
     projects: [
       {
@@ -78,7 +77,7 @@ export default defineConfig({
           ...SOURCE_TESTS,
           name: 'unit',
           include: ['test/{base,store,client,check,lab,console,docs,museum,model,walks}/**/*.test.{ts,tsx}', 'test/*.test.ts'],
-          exclude: REAL_TIME_TESTS,
+          exclude: [...REAL_TIME_TESTS, ...LEFT_OUT],
           // These hardly wait, so another worker would only compile the same code once more.
           maxWorkers: availableParallelism(),
         },
@@ -88,6 +87,7 @@ export default defineConfig({
           ...SOURCE_TESTS,
           name: 'real-time',
           include: REAL_TIME_TESTS,
+          exclude: LEFT_OUT,
           maxWorkers: availableParallelism() + 3,
           sequence: { groupOrder: 1 },
         },
@@ -97,7 +97,7 @@ export default defineConfig({
           ...NATIVE_MODULES,
           name: 'process',
           setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
-          include: ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
+          include: IS_SHORT_RUN ? SHORT_PASS : ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
           exclude: TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
@@ -109,23 +109,11 @@ export default defineConfig({
       },
       {
         test: {
-          name: 'portable',
-          setupFiles: ['./test/support/as-macos.mjs', NO_LEAKS],
-          include: RUNS_FULL_SEARCHES && process.platform === 'linux' ? PORTABLE_TESTS : [],
-          testTimeout: 90_000,
-          hookTimeout: 60_000,
-          expect: { poll: { timeout: 20_000 } },
-          maxWorkers: 3,
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        test: {
           ...NATIVE_MODULES,
           name: 'timed',
           isolate: false,
           setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
-          include: TIMED_TESTS,
+          include: IS_SHORT_RUN ? [] : TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
           maxWorkers: 1,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { needs } from '../support/programs.ts';
-import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
+import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 
 /** Sets of nodes are bit masks. Node 0, the lowest bit, is the first leader. */
 const THREE = { NODES: 3, OLD: 0b111, MORTAL: 0b111, TERMS: 2, ENTRIES: 3, LOSSES: 1 };
@@ -52,7 +52,7 @@ async function verify(
 
 describe('the model of lost disks', { ...needs('spin', 'cc'), timeout: 300_000 }, () => {
   const names = Object.keys(CLUSTERS) as Cluster[];
-  it.each(searchCases<Cluster>(names, ['two voters stay']))('has no violation when %s', async (name) => {
+  it.each<Cluster>(RUNS_LONG_SEARCHES ? names : ['two voters stay'])('has no violation when %s', async (name) => {
     const report = await verify(CLUSTERS[name], FOR_ALL_STATES[CLUSTERS[name].NODES] ?? []);
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
@@ -60,7 +60,7 @@ describe('the model of lost disks', { ...needs('spin', 'cc'), timeout: 300_000 }
   });
 
   // WITHOUT_WITNESS_TERM also finds a violation when the leader of four leaves, but needs 14 million states.
-  it.runIf(RUNS_FULL_SEARCHES).each([
+  it.runIf(RUNS_LONG_SEARCHES).each([
     ['LEAVING', LEADER_OF_FOUR_LEAVES],
     ['REFUSAL', LEADER_OF_FOUR_LEAVES],
     ['COVER', CLUSTERS['three voters stay']],
@@ -81,14 +81,14 @@ const MISTAKES = {
 type Mistake = keyof typeof MISTAKES;
 
 describe('the model of old disks', { ...needs('spin', 'cc'), timeout: 300_000 }, () => {
-  it.runIf(RUNS_FULL_SEARCHES).each(Object.keys(MISTAKES) as Mistake[])('has no violation when %s', async (name) => {
+  it.runIf(RUNS_LONG_SEARCHES).each(Object.keys(MISTAKES) as Mistake[])('has no violation when %s', async (name) => {
     const report = await verify(MISTAKES[name], ['-O0'], 'old-disk.pml');
     expect(report).toContain('errors: 0');
     expect(report).not.toMatch(/Search not completed|depth too small|out of memory/);
     expect(Number(/(\d+) states, stored/.exec(report)?.[1])).toBeGreaterThan(10_000);
   });
 
-  it.runIf(RUNS_FULL_SEARCHES).each<[string, Mistake]>([
+  it.runIf(RUNS_LONG_SEARCHES).each<[string, Mistake]>([
     ['WITHOUT_MEMORY', 'one disk is restored'],
     ['WITHOUT_MEMORY', 'two disks are restored'],
     ['WITHOUT_LINEAGE', "a rehearsal's folder meets two new disks"],

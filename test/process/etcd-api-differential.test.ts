@@ -233,7 +233,7 @@ it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60
   const real = await startEtcdMembers();
   onTestFinished(() => real.close());
   const cluster = await embeddedCluster({
-    nodes: searchSize(3, 1),
+    nodes: 3,
     etcdApi: { noLogin: true },
     electionMs: 5_000,
     snapshotEntries: 100,

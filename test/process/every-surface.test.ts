@@ -14,7 +14,7 @@ import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/writ
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
-import { RUNS_FULL_SEARCHES, searchSample, searchSize } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 
@@ -132,7 +132,7 @@ it('gives the results of the table in virtual time', async () => {
 });
 
 it('gives the same at the prompt, through the recorder and an open write gate', async () => {
-  const cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
+  const cluster = await embeddedCluster({ nodes: 3 });
   const driver = await openLocalCluster('default', { home: cluster.home });
   onTestFinished(() => driver.close());
   const gated = withWriteGate(driver, createWriteProtection({ isOpen: true, pinned: null }));

@@ -5,7 +5,6 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
-import { searchSize } from '../support/search-size.ts';
 import { clientOf, contentOf, jsonOf } from './backups.ts';
 import { type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { until } from './in-home.ts';
@@ -32,7 +31,7 @@ async function typeIn(cwd: string, command: string): Promise<string> {
 
 describe('a cluster that has lost two of three disks', () => {
   it('is recovered with all the data of the third disk', async () => {
-    cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
+    cluster = await embeddedCluster({ nodes: 3 });
     const original = await cluster.client();
     await Promise.all(Array.from({ length: 50 }, (_, i) => original.put(`k${i}`, `${i}`)));
     const backup = join(cluster.home, 'monday.backup');

@@ -6,7 +6,6 @@ import { startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycl
 import { inspectOsProcess } from '../../src/ops/cluster/processes/process-table.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../src/ops/etcd/local-etcd.ts';
 import { needs } from '../support/programs.ts';
-import { searchSize } from '../support/search-size.ts';
 import { freshHome } from './in-home.ts';
 
 const home = freshHome();
@@ -27,7 +26,7 @@ it('starts and stops nodes that load slowly', async () => {
     'NODE_OPTIONS',
     `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(SLOW_LOAD)}`,
   );
-  await expectStartAndStop({ home: home.path, count: searchSize(3, 1) });
+  await expectStartAndStop({ home: home.path, count: 3 });
 });
 
 it('starts and stops etcd', needs('etcd'), () =>

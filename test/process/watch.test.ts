@@ -2,7 +2,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import type { WatchEvent } from '../../src/client/kv-client.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import { searchSize } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { restartAll } from './embedded-nodes.ts';
 import { ids, until } from './in-home.ts';
@@ -32,7 +31,7 @@ describe('a watch', () => {
     })();
     // The watch must move at least once, so its own node is the first to be killed.
     const victims = new Set([...nodes, ...ids(3)]);
-    for (const node of [...victims].slice(0, searchSize(3, 1))) {
+    for (const node of victims) {
       const seen = events.length;
       await world.run(driver.act({ type: 'kill', nodes: [asNodeId(node)], forMs: null }));
       await waitFor(() => events.length > seen + 100);
@@ -55,7 +54,7 @@ describe('a watch', () => {
   });
 
   it('replays and reads the history after a restart of all nodes', async () => {
-    const cluster = await embeddedCluster({ nodes: searchSize(3, 1) });
+    const cluster = await embeddedCluster({ nodes: 3 });
     const first = await cluster.client();
     for (let i = 0; i < 20; i += 1) await first.put('k', String(i));
     await first.delete('k');

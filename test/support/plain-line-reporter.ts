@@ -2,9 +2,15 @@ import type { Reporter, TestModule, TestSuite } from 'vitest/node';
 
 /**
  * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or suite that lacks a program,
- * `FAILED …` for each failure, then `N passed, N failed`.
+ * `FAILED …` for each failure, then `N passed, N failed`. A note, if one is given, comes before them.
  */
 export default class PlainLineReporter implements Reporter {
+  readonly #note: string;
+
+  constructor({ note = '' }: { readonly note?: string } = {}) {
+    this.#note = note;
+  }
+
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly { readonly message: string }[]): void {
     let passed = 0;
     const failures = unhandledErrors.map(({ message }) => `outside of a test: ${message}`);
@@ -22,7 +28,7 @@ export default class PlainLineReporter implements Reporter {
     const skipped = modules.flatMap(describeSkipped);
     if (skipped.length > 0) skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
-    process.stdout.write(`\n${[...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`);
+    process.stdout.write(`\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`);
   }
 }
 

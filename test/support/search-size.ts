@@ -1,8 +1,10 @@
 /**
- * The size of searches and of matrices of cases. `npm test` runs a part of each; `npm run test:all` and continuous integration set
- * FULL_SEARCHES=1 and run all.
+ * How much each level of tests runs. `npm test` runs a sample of each matrix of cases and a short run of each search.
+ * `npm run test:all` sets FULL_SEARCHES=1, which adds all other tests and cases. `npm run prove` sets LONG_SEARCHES=1, which also
+ * gives each search all its seeds.
  */
-export const RUNS_FULL_SEARCHES = process.env['FULL_SEARCHES'] === '1';
+export const RUNS_LONG_SEARCHES = process.env['LONG_SEARCHES'] === '1';
+export const RUNS_FULL_SEARCHES = RUNS_LONG_SEARCHES || process.env['FULL_SEARCHES'] === '1';
 
 /** The cases of a search over several kinds: `all`, or in `npm test` only `some`. */
 export function searchCases<T>(all: readonly T[], some: readonly T[]): readonly T[] {
@@ -14,7 +16,7 @@ export function searchSample<T>(all: readonly T[], step: number): readonly T[] {
   return RUNS_FULL_SEARCHES ? all : all.filter((_, at) => at % step === 0);
 }
 
-/** The seeds, runs or seconds of a search of `all`; `part` is the share in `npm test`. */
+/** The seeds, runs or seconds of a search: `all` in `npm run prove`, and otherwise `part`. */
 export function searchSize(all: number, part = Math.ceil(all / 10)): number {
-  return RUNS_FULL_SEARCHES ? all : part;
+  return RUNS_LONG_SEARCHES ? all : part;
 }

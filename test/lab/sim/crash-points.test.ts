@@ -6,7 +6,7 @@ import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { createNodeIsolationFaults } from '../../../src/store/fault/presets.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
+import { RUNS_LONG_SEARCHES } from '../../support/search-size.ts';
 
 const NODES = 3;
 const DOWN_MS = 60;
@@ -141,9 +141,9 @@ const DEATHS: readonly Death[] = [
 
 describe('a cluster of three', () => {
   const cases = ['n1', 'n2', 'n3'].flatMap((victim) => DEATHS.map((death) => ({ victim, ...death })));
-  // In `npm test` each node dies in one way, at every ninth step.
-  const stride = RUNS_FULL_SEARCHES ? 1 : 9;
-  it.each(RUNS_FULL_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
+  // Outside of `npm run prove`, each node dies in one way, at every ninth step.
+  const stride = RUNS_LONG_SEARCHES ? 1 : 9;
+  it.each(RUNS_LONG_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
     'loses nothing, whatever step the disk of $victim comes to when $what (seed $seed)',
     async ({ victim, ...death }) => {
       let story: Story;
