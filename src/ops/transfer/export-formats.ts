@@ -1,6 +1,6 @@
 /** The file formats of an export: how each begins, separates and ends. */
 
-import { isNonUtf8ByteText } from '../../base/byte-text.ts';
+import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { describeStoredBinaryValue } from '../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../base/text/tsv.ts';
@@ -58,8 +58,10 @@ const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
 /** Used if a value is not UTF-8: a plain object of keys and values could not mark it as base64. */
 const JSON_ARRAY: ExportFileSyntax = { head: '[', row: (kv) => `\n${jsonRecordOf(kv)}`, between: ',', tail: '\n]\n' };
 
+/** `key` has lone surrogates for bytes that are not UTF-8. Tools such as jq replace those, so `keyBase64` has the bytes too. */
 function jsonRecordOf({ key, value }: KeyValue): string {
-  return JSON.stringify({ key, ...encodeWireValue(value) });
+  const bytes = isNonUtf8ByteText(key) && { keyBase64: textToBytes(key).toString('base64') };
+  return JSON.stringify({ key, ...bytes, ...encodeWireValue(value) });
 }
 
 /** Returns a value as text for an export format without binary values. Throws a UsageError if it is not UTF-8. */

@@ -53,6 +53,17 @@ export const hasNames = ({ key, value }: ColumnNames): boolean => key !== null |
 
 export const isComment = (cell: string): boolean => /^(?:(?:#+|!|\/\/)\s|#\p{L}+ )/u.test(cell);
 
+/** A block of comments also has lines such as `#` and `#-----`. Alone, such a line with two cells may be a record: `#fff,white`. */
+export function countComments(rows: readonly Row[]): number {
+  const isMarked = ({ cells: [first = ''] }: Row): boolean => /^(?:[#!;%]|\/\/|--)/.test(first);
+  const isCertain = (row: Row): boolean => isComment(row.cells[0] ?? '') || (isMarked(row) && row.cells.slice(1).join('') === '');
+  const end = rows.findIndex((row) => !isMarked(row));
+  const block = end < 0 ? rows : rows.slice(0, end);
+  const isRecord = ({ cells }: Row): boolean => cells.length === 2 && !isComment(cells[0] ?? '');
+  // Records such as `#fff,` and `--verbose,` have an empty value, so one line must be a comment beyond doubt.
+  return block.every(isRecord) ? 0 : block.findLastIndex(isCertain) + 1;
+}
+
 const isLabel = (label: RegExp, cell = ''): boolean => label.test(cell.trim().replace(QUALIFIER, ''));
 
 /** `Parameter,Default` is a header, but `name,default` is a record. */
@@ -124,7 +135,7 @@ export function mayBeExport(sample: TableSample): boolean {
 
 /** Null if it is clear where the data begin. */
 export function findWarning(sample: TableSample, options: TableOptions): ImportWarning | null {
-  const top = sample.rows.slice(0, TOP_ROWS);
+  const top = sample.rows.slice(0, countComments(sample.rows) + TOP_ROWS);
   if (top[0] === undefined || options.headerRows !== null) return null;
   if (hasTitle(top)) return checkTop(top, options) ?? warn(top, 0, 'a title', 0);
   if (!mayHaveHeader(sample) && !hasNames(options.columns))
@@ -140,15 +151,20 @@ function hasTitle([first, second, third]: readonly Row[]): boolean {
 }
 
 function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): ImportWarning | null {
+  const comments = countComments(rows);
   const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
-  if (named >= 0 || hasNames(columns)) return warn(rows, named, 'a header', hasNames(columns) ? null : 0);
+  if (hasNames(columns)) return warn(rows, named < 0 && comments > 0 ? comments : named, 'a header', null);
   // Further down, a pair of types is a record.
-  const labelled = rows.findIndex(({ cells }, i) => cells.length === 2 && (i < 2 ? looksLikeHeader(...cells) : hasLabels(cells)));
-  if (labelled >= 0) return warn(rows, labelled, 'a header', 0);
-  const data = rows.findIndex(({ cells }) => !isComment(cells[0] ?? ''));
-  const comments = data < 0 ? rows.length : data;
-  const areSkipped = skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2);
-  return areSkipped ? null : warn(rows, comments - 1, 'a comment', 0);
+  const isLabelled = ({ cells }: Row, i: number): boolean =>
+    cells.length === 2 && (i < comments + 2 ? looksLikeHeader(...cells) : hasLabels(cells));
+  const header = named >= 0 ? named : rows.findIndex(isLabelled);
+  if (header >= 0) return warn(rows, header, 'a header', Math.min(comments, header));
+  if (skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2)) return null;
+  const below = comments === 0 ? [] : (rows[comments]?.cells ?? []);
+  // A table with more than two columns cannot be read without its header.
+  if (below.length > 2) return warn(rows, comments, 'a header', null, ' with --key-column and --value-column');
+  if (hintsAtHeader(below[0] ?? '', below[1] ?? '')) return warn(rows, comments, 'a header', comments);
+  return warn(rows, comments - 1, 'a comment', 0);
 }
 
 function checkBelow(header: Header, sample: TableSample, { skipBad }: TableOptions): ImportWarning | null {
@@ -164,10 +180,10 @@ function checkBelow(header: Header, sample: TableSample, { skipBad }: TableOptio
   return looksLikeHeader(second[header.key], second[header.value]) ? warn(rows, 1, 'a second header', 1) : null;
 }
 
-function warn(rows: readonly Row[], index: number, what: string, asData: number | null): ImportWarning | null {
+function warn(rows: readonly Row[], index: number, what: string, asData: number | null, flags = ''): ImportWarning | null {
   const row = rows[index];
   if (row === undefined) return null;
   const otherwise = asData === null ? '' : `, or --header-rows ${asData} if it is a record`;
-  const advice = `add --header-rows ${index + 1} if the data begin below it${otherwise}`;
+  const advice = `add --header-rows ${index + 1}${flags} if the data begin below it${otherwise}`;
   return { message: `the row ${list(row.cells)} looks like ${what}: ${advice}`, line: row.line };
 }

@@ -8,7 +8,7 @@ import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { recordWithFields } from './encoded-value.ts';
-import { fatal, fromBase64, type Item, type Note, type Parsed, problem, record } from './items.ts';
+import { fatal, fromBase64, type Item, type Note, type Parsed, type Problem, problem, record } from './items.ts';
 import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
 
@@ -94,19 +94,35 @@ export function parseRecord(text: string): Parsed | null {
   if (text.trim() === '{') return problem('not JSON on one line: convert the file with jq -c .');
   const parsed = parseObject(text);
   if (typeof parsed === 'string') return problem(parsed, guessKey(text));
-  const { base64, key, value } = parsed;
+  const { base64, key: shown, keyBase64, value } = parsed;
   // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
   const hasBytes = base64 !== undefined && typeof base64 !== 'boolean' && (value === undefined || value === '');
-  if (key === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', key);
-  if (typeof key !== 'string') return problem('"key" is not a string');
+  if (shown === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', shown);
+  if (typeof shown !== 'string') return problem('"key" is not a string');
+  const key = typeof keyBase64 === 'string' ? readBinaryKey(shown, keyBase64) : shown;
+  if (typeof key !== 'string') return key;
+  const known = ['key', 'value', ...(typeof keyBase64 === 'string' ? ['keyBase64'] : [])];
   if (!hasBytes) {
-    const fields = Object.entries(parsed).filter(([name]) => name !== 'key' && name !== 'value');
-    return recordWithFields(key, typeof value === 'string' ? value : sourceOf(text, 'value'), fields);
+    const fields = Object.entries(parsed).filter(([name]) => !known.includes(name));
+    return typeof value === 'string'
+      ? recordWithFields(key, value, 'value', fields)
+      : recordWithFields(key, sourceOf(text, 'value'), null, fields);
   }
   const bytes = fromBase64(base64);
   return bytes === null
     ? problem('"base64" is not base64', key)
-    : record(key, bytes, unknownFields(parsed, ['key', 'value', 'base64']));
+    : record(key, bytes, unknownFields(parsed, [...known, 'base64']));
+}
+
+/** JSON tools turn each byte of `key` that is not UTF-8 into one or more replacement characters. Any other difference is an edit. */
+function readBinaryKey(shown: string, keyBase64: string): string | Problem {
+  const bytes = fromBase64(keyBase64);
+  if (bytes === null) return problem('"keyBase64" is not base64', shown);
+  const key = bytesToText(bytes);
+  const blur = (text: string): string => text.toWellFormed().replace(/\ufffd+/g, '\ufffd');
+  return blur(key) === blur(shown)
+    ? key
+    : problem('"key" and "keyBase64" name different keys: change both, or remove "keyBase64"', shown);
 }
 
 function parseMember(text: string): Parsed {

@@ -17,6 +17,9 @@ export const REMARKS = {
   dropped: 'extra fields or columns are ignored',
   partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
   base64: 'all values look like base64 and are stored as written; --format consul decodes them',
+  decoded: 'the value was decoded, as a field or column beside it says',
+  'not-decoded':
+    'the value is stored as written, since an encoding may belong to other data; to decode a column NAME, call its marker NAME_encoding',
   nested: 'an object or array is stored as one value, in JSON',
   'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
   'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',

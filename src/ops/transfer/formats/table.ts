@@ -107,7 +107,7 @@ export class Table {
     const fields = header.names.flatMap((name, i) =>
       (row[i] ?? '') === '' || used.includes(i) ? [] : [[name, row[i]] as const],
     );
-    return recordWithFields(key, value, fields, [
+    return recordWithFields(key, value, header.names[header.value] ?? null, fields, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
       ...remarkIf(this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected), 'apostrophe', key),
