@@ -1,12 +1,28 @@
-/** `next` says what to type instead. `column` counts UTF-16 units from 0 in the input line, if there is one. */
+interface UsageHint {
+  /** Counts UTF-16 units from 0 in the input line. */
+  readonly column?: number | null;
+  /** Lines that are shown between the message and `next`. */
+  readonly details?: readonly string[];
+  /** Says what to type instead. */
+  readonly next?: string | null;
+}
+
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly column: number | null;
+  readonly details: readonly string[];
   readonly next: string | null;
 
-  constructor(message: string, hint: { readonly column?: number | null; readonly next?: string | null } = {}) {
+  constructor(message: string, hint: UsageHint = {}) {
     super(message);
     this.column = hint.column ?? null;
+    this.details = hint.details ?? [];
     this.next = hint.next ?? null;
   }
+}
+
+/** Gives a UsageError that names no next step this one. Returns any other error unchanged. */
+export function withNextStep(error: unknown, next: string): unknown {
+  if (!(error instanceof UsageError) || error.next !== null) return error;
+  return new UsageError(error.message, { column: error.column, details: error.details, next });
 }

@@ -1,32 +1,158 @@
 /** Explains a command line that commander has refused, and suggests the word that the user probably meant. */
 
+import { quoteForPosixShell, quoteWordIfNeeded } from '../base/text/quote.ts';
 import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
-import { UsageError } from '../base/usage-error.ts';
-import { argvName } from '../ops/commands/command.ts';
+import { UsageError, withNextStep } from '../base/usage-error.ts';
+import { argvName, type CommandSpec } from '../ops/commands/command.ts';
+import { type GivenFlag, listFlags } from '../ops/commands/flag.ts';
+import { adviseOnArgumentAsFlag, describeUse } from '../ops/commands/parse-arguments.ts';
 import { findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
-import { FAULT_SPECS, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
-import { HELP_TOPICS, listManualPages } from './help.ts';
+import { answerArgumentGuess, answerCommandGuess, formatForArgv, type LineFormatter } from '../ops/shell/guesses.ts';
+import { type ArgvPosition, FAULT_SPECS, findFlag, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
+import { ETCD_FLAGS, GLOBAL_FLAGS } from './global-flags.ts';
+import { argvExamples, HELP_TOPICS, listManualPages } from './help.ts';
 
 const FAULT_NAMES = FAULT_SPECS.map((spec) => argvName(spec).replace('fault ', ''));
 const COMMAND_NAMES = [...TOP_LEVEL_SPECS.map(({ name }) => name), 'fault', 'help'];
 
+/** The flags here that a flag of another tool may stand for. The first one that the command has is suggested. */
+const FOREIGN_FLAGS: ReadonlyMap<string, readonly string[]> = new Map(
+  (
+    [
+      ['-v -V', 'version'],
+      ['-d --daemon --daemonize --background', 'detach'],
+      ['-f --force', 'force overwrite yes'],
+      ['-y', 'yes'],
+      ['-q', 'quiet'],
+      ['-r -R -rf --recursive --pattern --match', 'prefix'],
+      ['-n', 'dry-run limit'],
+      ['-o --output --format', 'out write-out'],
+      ['--name', 'cluster'],
+      ['-p --port', 'base-port url'],
+      ['--host', 'url'],
+      ['--ex --expire', 'ttl'],
+      ['--revision --rev --at', 'rev to before'],
+      ['--timeout', 'deadline'],
+    ] as const
+  ).flatMap(([typed, own]) => typed.split(' ').map((each) => [each, own.split(' ')] as const)),
+);
+
+/** What `-` does in place of the last argument. */
+const DASH_MEANINGS: Readonly<Record<string, string>> = {
+  put: 'to read the value from standard input',
+  import: 'to read standard input',
+  restore: 'to read standard input',
+  export: 'to write to standard output',
+  backup: 'to write to standard output',
+};
+
+const SELECTING_FLAGS = ['home', 'cluster', 'url', 'tokenFile', 'ca', ...Object.keys(ETCD_FLAGS)];
+
+type TypedCommand = Pick<ArgvPosition, 'positional' | 'given'> & { readonly spec: CommandSpec };
+
+/** The flags of an advised line, without which it would work on another cluster. A password is not repeated. */
+function formatSelectingFlags(given: readonly GivenFlag[], keys: readonly string[]): string {
+  const flags = listFlags(GLOBAL_FLAGS).filter(({ key }) => keys.includes(key));
+  const words = given.flatMap(({ key, text }) => {
+    const flag = flags.find((each) => each.key === key);
+    if (flag === undefined) return [];
+    return flag.kind === null ? [`--${flag.name}`] : [`--${flag.name}`, key === 'user' ? text.replace(/:.*/s, '') : text];
+  });
+  return words.map((word) => ` ${quoteForPosixShell(word)}`).join('');
+}
+
+export function argvFormatterOf(given: readonly GivenFlag[]): LineFormatter {
+  const [home, others] = [SELECTING_FLAGS.slice(0, 1), SELECTING_FLAGS.slice(1)].map((keys) => formatSelectingFlags(given, keys));
+  return (line) => `${formatForArgv(line, (words) => `raftkv-tui ${words}${others}`)}${home}`;
+}
+
+const adviseHelp = (command: string | undefined): string => `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
+
 /** `message` is commander's. Throws, instead of returning, for a command that works only in the shell or the console. */
 export function explainArgvMistake(message: string, argv: readonly string[]): UsageError {
-  const { spec, words, positional } = readArgvPosition(argv);
+  const position = readArgvPosition(argv);
+  const { spec, words } = position;
   const [first = '', second] = words;
-  if (message.startsWith('unknown command')) return unknownCommandError(first, argv, second !== undefined);
+  if (message.startsWith('unknown command')) return unknownCommandError(position, argv);
   if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second);
-  const command = spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec);
-  const help = `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
+  const help = adviseHelp(spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec));
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
-  const flags = [...flagsOf(spec).map(({ name }) => name), 'help', ...(command === undefined ? ['version'] : [])];
-  const bareFlag = message.startsWith('too many arguments') ? positional.find((word) => flags.includes(word)) : undefined;
-  if (bareFlag !== undefined) return new UsageError(message, { next: `did you mean --${bareFlag}? Otherwise ${help}` });
-  if (option === undefined) return new UsageError(message, { next: help });
-  // A single letter is similar to too many flags.
-  const near = option.length > 2 ? didYouMean(option.replace(/^--?/, ''), flags, '--') : null;
-  if (near !== null) return new UsageError(`${message} (${near})`, { next: help });
-  return new UsageError(message, { next: `${help}; put -- before a value that begins with -` });
+  if (option !== undefined) return unknownOptionError(message, option, position, help);
+  if (spec === null || !/^(too many arguments|missing required argument)/.test(message))
+    return new UsageError(message, { next: help });
+  return wrongCountError(message, { ...position, spec });
+}
+
+function unknownOptionError(
+  message: string,
+  option: string,
+  { spec, words, positional, given }: ArgvPosition,
+  help: string,
+): UsageError {
+  const flags = [...flagsOf(spec).map(({ name }) => name), 'help', ...(words.length === 0 ? ['version'] : [])];
+  const name = option.replace(/^--?/, '');
+  // `rm -rf KEY` is wrong in more than its flag.
+  const other =
+    spec && (adviseOnArgumentAsFlag(spec, name) ?? (spec.name === 'rm' ? adviseOnGuess({ spec, positional, given }) : null));
+  if (other !== null) return new UsageError(message, { next: other });
+  const foreign = FOREIGN_FLAGS.get(option)?.find((each) => flags.includes(each));
+  // A single letter is similar to too many flags, so it is compared only with those of the command itself.
+  const candidates =
+    name.length > 1 ? flags : flags.filter((each) => listFlags(spec?.flags ?? {}).some((own) => own.name === each));
+  const near = foreign === undefined ? didYouMean(name, candidates, '--') : `did you mean --${foreign}?`;
+  const mayBeValue = near === null || name.length === 1;
+  return new UsageError(near === null ? message : `${message} (${near})`, {
+    next: mayBeValue && (spec?.params.length ?? 0) > 0 ? `${help}; put -- before a value that begins with -` : help,
+  });
+}
+
+export function wrongCountError(message: string, typed: TypedCommand): UsageError {
+  const { spec, positional } = typed;
+  const examples = argvExamples(spec).map((example) => `raftkv-tui ${example}`);
+  const help = adviseHelp(argvName(spec));
+  const bareFlag = positional.find((word) => word === 'help' || flagsOf(spec).some(({ name }) => name === word));
+  const isExcess = positional.length > spec.params.length;
+  const next = isExcess && bareFlag !== undefined ? `did you mean --${bareFlag}? Otherwise ${help}` : null;
+  return new UsageError(message, {
+    details: describeUse({ summary: spec.summary, examples }),
+    next: next ?? adviseOnGuess(typed) ?? adviseOnLastArgument(typed) ?? help,
+  });
+}
+
+function adviseOnGuess({ spec, positional: [argument], given }: TypedCommand): string | null {
+  if (argument === undefined || spec.group === 'faults') return null;
+  return answerArgumentGuess(spec.name, quoteForPosixShell(argument), argvFormatterOf(given));
+}
+
+/** A pipe needs `-` in place of the last argument, and a value with spaces needs quotes. */
+function adviseOnLastArgument({ spec, positional, given }: TypedCommand): string | null {
+  const format = (words: readonly string[]): string =>
+    argvFormatterOf(given)([spec.name, ...words.map(quoteForPosixShell)].join(' '));
+  const own = listFlags(spec.flags).some(({ key }) => given.some((each) => each.key === key));
+  const required = spec.params.filter((param) => param.required).length;
+  const meaning = DASH_MEANINGS[spec.name];
+  if (meaning !== undefined && positional.length === required - 1)
+    // A line without the user's own flags, such as --dry-run, would do something else.
+    return own ? `${meaning}, add the argument -` : `${meaning}: ${format([...positional, '-'])}`;
+  return spec.params.at(-1)?.kind === 'value' && positional.length > spec.params.length
+    ? `quote a value that has spaces, and ${adviseHelp(spec.name)}`
+    : null;
+}
+
+/** Makes sure that a refusal of a command that commander has accepted names a next step. */
+export function completeRefusal(error: unknown, argv: readonly string[]): unknown {
+  if (!(error instanceof UsageError)) return error;
+  const { spec, ...typed } = readArgvPosition(argv);
+  // `start demo` has the right number of arguments.
+  const guess = spec?.name === 'start' ? adviseOnGuess({ spec, ...typed }) : null;
+  if (guess !== null) return new UsageError(error.message, { next: guess });
+  return withNextStep(error, adviseHelp(spec === null ? undefined : argvName(spec)));
+}
+
+/** `help shell` names pages of the manual, but the user may be looking for the command `sh`. Empty for most pages. */
+export function adviseInsteadOfPage(name: string): string {
+  const answer = answerCommandGuess(name, undefined, argvFormatterOf([]));
+  return answer === null ? '' : `${answer.charAt(0).toUpperCase()}${answer.slice(1)}\n`;
 }
 
 export function unknownFaultError(name: string): UsageError {
@@ -41,21 +167,26 @@ export function unknownHelpError(name: string): UsageError {
   rejectCliOnlyCommand(name, `help ${name}`);
   const known = [...HELP_TOPICS.keys(), ...COMMAND_NAMES, ...listManualPages().keys()];
   return new UsageError(`unknown command or topic "${name}"`, {
-    next: didYouMean(name, known) ?? didYouMean(name, FAULT_NAMES, 'fault ') ?? 'see raftkv-tui help --all',
+    next:
+      answerCommandGuess(name, undefined, argvFormatterOf([])) ??
+      didYouMean(name, known) ??
+      didYouMean(name, FAULT_NAMES, 'fault ') ??
+      'see raftkv-tui help --all',
   });
 }
 
-function unknownCommandError(name: string, argv: readonly string[], hasArguments: boolean): UsageError {
+function unknownCommandError({ words }: ArgvPosition, argv: readonly string[]): UsageError {
+  const [name = ''] = words;
   const message = `unknown command '${name}'`;
   const fault = findCommand(name, FAULT_SPECS);
   if (fault !== null) {
-    const isIncomplete = !hasArguments && fault.params.some(({ kind, required }) => required || kind === 'node-set');
-    const next = isIncomplete ? `see raftkv-tui fault ${name} --help` : `raftkv-tui fault ${argv.join(' ')}`;
+    const isIncomplete = words.length === 1 && fault.params.some(({ kind, required }) => required || kind === 'node-set');
+    const hasForeignFlag = argv.some((word) => word.startsWith('-') && findFlag(fault, word.replace(/=.*/s, '')) === null);
+    const line = `raftkv-tui fault ${argv.map(quoteForPosixShell).join(' ')}`;
+    const next = isIncomplete || hasForeignFlag ? `see raftkv-tui fault ${name} --help` : line;
     return new UsageError(message, { next });
   }
-  if (name === 'logs')
-    return new UsageError(message, { next: 'each node writes NODE/node.log in the folder that raftkv-tui ls shows' });
-  rejectCliOnlyCommand(name, name);
+  rejectCliOnlyCommand(name, words.map(quoteWordIfNeeded).join(' '));
   if (HELP_TOPICS.has(name) || listManualPages().has(name))
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);

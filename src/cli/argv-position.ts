@@ -2,6 +2,8 @@
 
 import type { CommandSpec } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
+import { settleFlagValues } from '../ops/commands/flag-values.ts';
+import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
@@ -43,6 +45,12 @@ export function readArgvPosition(argv: readonly string[]): ArgvPosition {
     }
   }
   return { spec: commandOf(words), words, positional: words.slice(words[0] === 'fault' ? 2 : 1), given, openFlag, flagsEnded };
+}
+
+/** Commander takes any word for the value of a flag, so the values are settled first. Throws a UsageError. */
+export function settleArgv(argv: readonly string[]): readonly string[] {
+  const flags = flagsOf(readArgvPosition(argv).spec);
+  return settleFlagValues(flags, commandLineWordsFromArgv(argv), 'argv').map(({ text }) => text);
 }
 
 /** The flags of a command, followed by the global ones. */

@@ -4,7 +4,7 @@ import { UsageError } from '../base/usage-error.ts';
 import { isPath } from '../ops/cluster/files/home.ts';
 import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags, parseFlags } from '../ops/commands/flag.ts';
-import { assertComplete, bindArguments } from '../ops/commands/parse-arguments.ts';
+import { bindArguments, findMissingArgument } from '../ops/commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../ops/commands/program-commands.ts';
 import { listAvailableCommands } from '../ops/commands/registry.ts';
 import {
@@ -17,6 +17,7 @@ import {
 } from '../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
+import { wrongCountError } from './argv-mistake.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 import { LOADERS } from './loaders.ts';
 
@@ -32,7 +33,8 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   const globals = globalsOf(given, io, spec, positional);
   const isRemote = given.some(({ key }) => key === spec.remoteFlag);
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
-  assertComplete(spec, positional, given);
+  const missing = findMissingArgument(spec, positional, given);
+  if (missing !== null) throw wrongCountError(missing, { spec, positional, given });
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
   const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };

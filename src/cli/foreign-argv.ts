@@ -1,10 +1,13 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
+import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { listFlags } from '../ops/commands/flag.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
+import { argvFormatterOf } from './argv-mistake.ts';
+import { readArgvPosition } from './argv-position.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
 const globalWords = (takesValue: boolean): readonly string[] =>
@@ -40,7 +43,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
   }
   const words = commandLineWordsFromArgv(withCommandFirst(typed));
   const commands = listAvailableCommands('argv', null);
-  const own = translateRedisEtcdSyntax(words, commands);
+  const own = translateRedisEtcdSyntax(words, commands, argvFormatterOf(readArgvPosition(argv).given), quoteForPosixShell);
   const [name = '', ...rest] = own.map(({ text }) => text);
   // Users of redis-cli write `GET`.
   const known = findCommand(name, commands) === null ? name : name.toLowerCase();

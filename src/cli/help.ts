@@ -62,6 +62,8 @@ A Raft-replicated key-value store with a terminal console.
   attach              Open the console on a running cluster
   status              Show the role, term and log position of each node
   stop                Stop the cluster and keep its data
+  rm                  Delete a stopped cluster with all its data
+  sh                  Open the shell, with history and completion
   put KEY VALUE       Set a key
   get KEY             Show the value of a key
   del KEY             Delete a key
@@ -71,9 +73,8 @@ A Raft-replicated key-value store with a terminal console.
   doctor              List the cluster's problems and how to fix them
   learn               Take a guided lesson on Raft
 
-  help COMMAND        Show the options and examples of a command
+  help NAME           Explain a command, or list the commands on a topic
   help --all          List all commands and global options
-  help TOPIC          List the commands on one topic
 
 Topics: ${[...HELP_TOPICS.keys()].join(', ')}
 Manual: ${fileURLToPath(packageFileUrl('docs'))}
@@ -107,6 +108,13 @@ export function flagHelp({ name, short, kind, placeholder, choices, summary }: N
     term: `${short === undefined ? '' : `-${short}, `}--${name}${kind === null ? '' : ` <${placeholder ?? kind}>`}`,
     summary: choices === undefined ? summary : `${choices.join(', ')}: ${summary}`,
   };
+}
+
+/** A command's examples as a Unix shell needs them: a JSON argument at the end gets single quotes. */
+export function argvExamples(spec: CommandSpec): readonly string[] {
+  return (spec.argvExamples ?? spec.examples).map((line) =>
+    line.replace(spec.name, argvName(spec)).replace(/(^| )(\{.*\})$/, "$1'$2'"),
+  );
 }
 
 function commandHelp(spec: CommandSpec): HelpRow {

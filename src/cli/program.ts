@@ -10,10 +10,12 @@ import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
-import { explainArgvMistake, unknownFaultError, unknownHelpError } from './argv-mistake.ts';
+import { adviseInsteadOfPage, completeRefusal, explainArgvMistake, unknownFaultError, unknownHelpError } from './argv-mistake.ts';
+import { settleArgv } from './argv-position.ts';
 import type { ParsedArgv } from './dispatch.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 import {
+  argvExamples,
   FAULT_SUMMARY,
   flagHelp,
   formatManualPages,
@@ -25,6 +27,10 @@ import {
   listManualPages,
 } from './help.ts';
 
+interface HelpOutput {
+  readonly out: Pick<CliIo['out'], 'write'>;
+}
+
 const SPECS = listAvailableCommands('argv', null);
 const GLOBALS = listFlags(GLOBAL_FLAGS);
 
@@ -33,14 +39,12 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
   try {
     refuseRedisConnection(argv);
     const parsed = parseArgv(argv, io);
-    const own = isTranslated || !hasBarePrefix(parsed) ? null : await translate(argv);
-    if (own !== null) return await runCli(own, io, true);
     if (parsed !== null) warnOfTakenFlags(parsed, argv, io);
     return parsed === null ? 0 : await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     const json = argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
-    if (!(error instanceof CommanderError)) return printCommandError(io, { json, color: false }, error);
+    if (!(error instanceof CommanderError)) return printCommandError(io, { json, color: false }, completeRefusal(error, argv));
     try {
       const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
@@ -53,13 +57,6 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
 
 async function translate(argv: readonly string[]): Promise<readonly string[] | null> {
   return (await import('./foreign-argv.ts')).translateRedisEtcdArgv(argv);
-}
-
-/** In etcdctl's `watch KEY --prefix --rev=7`, the word after `--prefix` is not its value. */
-function hasBarePrefix(parsed: ParsedArgv | null): boolean {
-  return (
-    parsed !== null && parsed.positional.length > 0 && parsed.given.some(({ key, text }) => key === 'prefix' && /^--./.test(text))
-  );
 }
 
 /** `-h HOST get KEY` would print the help and succeed. */
@@ -79,8 +76,9 @@ function warnOfTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly
   io.err.write(`${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`);
 }
 
-/** Null if it has printed the help instead. Throws a CommanderError. */
-function parseArgv(argv: readonly string[], io: CliIo): ParsedArgv | null {
+/** Null if it has printed the help instead. Throws a CommanderError or a UsageError. */
+export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv | null {
+  const argv = settleArgv(typed);
   const given: GivenFlag[] = [];
   let parsed: ParsedArgv | null = null;
   const program = new Command('raftkv-tui')
@@ -118,7 +116,7 @@ function formatHelp(command: Command, help: Help): string {
   return command.parent === null ? formatOverview() : Help.prototype.formatHelp.call(help, command, help);
 }
 
-function addHelpCommand(program: Command, io: CliIo): Command {
+function addHelpCommand(program: Command, io: HelpOutput): Command {
   return program
     .command('help')
     .description(HELP_SUMMARY)
@@ -132,7 +130,7 @@ function addHelpCommand(program: Command, io: CliIo): Command {
     });
 }
 
-function printHelpOn(program: Command, name: string, subcommand: string | undefined, io: CliIo): void {
+function printHelpOn(program: Command, name: string, subcommand: string | undefined, io: HelpOutput): void {
   const find = (parent: Command | undefined, word: string | undefined): Command | undefined =>
     parent?.commands.find((each) => [each.name(), ...each.aliases()].some((known) => known === word));
   const topic = HELP_TOPICS.get(name);
@@ -141,7 +139,7 @@ function printHelpOn(program: Command, name: string, subcommand: string | undefi
   else if (name === 'fault' && subcommand !== undefined && find(command, subcommand) === undefined)
     throw unknownFaultError(subcommand);
   else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
-  else if (listManualPages().has(name)) io.out.write(formatManualPages(name));
+  else if (listManualPages().has(name)) io.out.write(adviseInsteadOfPage(name) + formatManualPages(name));
   else throw unknownHelpError(name);
 }
 
@@ -180,13 +178,6 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: re
     command.addOption(option.hideHelp(command.parent !== null && !(key in own) && !shown.includes(`--${name}`)));
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
-}
-
-/** A command's examples as a Unix shell needs them: a JSON argument at the end gets single quotes. */
-export function argvExamples(spec: CommandSpec): readonly string[] {
-  return (spec.argvExamples ?? spec.examples).map((line) =>
-    line.replace(spec.name, argvName(spec)).replace(/(^| )(\{.*\})$/, "$1'$2'"),
-  );
 }
 
 function examplesText(examples: readonly string[]): string {

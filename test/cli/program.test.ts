@@ -198,7 +198,8 @@ describe('invalid arguments', () => {
     const run = await cli(argv);
     expect(run.exit).toBe(argv[0] === 'rm' ? 1 : 2);
     expect(run.err).toMatch(message);
-    expect(run.err.split('\n').length).toBeLessThanOrEqual(3);
+    // A wrong number of arguments also gets the command's summary and examples.
+    expect(run.err.replace(/^.*\n {2}Examples:\n( {4}.*\n)+/m, '').split('\n').length).toBeLessThanOrEqual(3);
     expect(run.err).not.toContain('    at ');
     expect(run.out).toBe('');
   });
@@ -443,7 +444,7 @@ describe('habits of etcdctl and redis-cli', () => {
     ['put app/a 2 --lease=0', 0, 'OK'],
     ['-h 10.0.0.7 get app/a', 2, '--url ws://HOST:PORT'],
     ['ping', 0, 'leads'],
-    ['del app/*', 3, 'del --prefix "app/"'],
+    ['del app/*', 3, 'raftkv-tui del --prefix app/'],
     ['watch app/a -- echo hi', 2, 'use a pipe'],
   ])('answers %s', async (line, exit, text) => {
     const cluster = fakeCluster();

@@ -51,6 +51,7 @@ const TABLE: readonly (readonly [string, number, string])[] = [
   ['watch x --rev 2 --previous --limit 2', 0, 'older'],
   ['watch --prefix a/ --rev 1 --limit 2', 0, '二'],
   ['del --prefix a/', 0, '"deleted":2'],
+  ['history a/ --prefix', 0, '"type":"delete"'],
   ['revert --prefix a/ --to 4 --dry-run', 0, '"action":"restore"'],
   ['compact 3', 0, '3'],
   ['get x --rev 1', 1, 'COMPACTED'],

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { argvExamples } from '../../src/cli/program.ts';
+import { argvExamples } from '../../src/cli/help.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { parseExamples, splitAtShellBlocks } from '../docs/examples.ts';

@@ -8,11 +8,11 @@ const MAX_COMPARED_CHARACTERS = 64;
 export function suggestSimilarWords(typed: string, known: readonly string[], max = 3): readonly string[] {
   const wanted = typed.toLowerCase();
   if (wanted.length === 0 || wanted.length > MAX_COMPARED_CHARACTERS) return [];
-  // One edit is allowed for every three characters, up to three edits.
-  const allowed = Math.min(3, Math.ceil(wanted.length / 3));
+  // With more edits, unrelated words match: `scale` is two edits from `stall`, and `destroy` three from `history`.
+  const allowed = Math.min(3, Math.ceil(wanted.length / 5));
   return [...new Set(known)]
     .map((word) => ({ word, distance: word.startsWith(wanted) ? 0.5 : editDistance(wanted, word.toLowerCase()).steps }))
-    .filter(({ word, distance }) => distance <= allowed && distance < word.length)
+    .filter(({ word, distance }) => distance <= allowed && 2 * distance < Math.max(word.length, wanted.length))
     .sort((a, b) => a.distance - b.distance || a.word.localeCompare(b.word, 'en'))
     .slice(0, max)
     .map(({ word }) => word);

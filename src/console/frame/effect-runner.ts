@@ -241,7 +241,7 @@ export class EffectRunner {
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
       finish(
         markAsPast(result, spec, moment),
-        changes && result.toEdit === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
+        changes && (result.toEdit ?? result.toRevert) === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
         action,
       );
     };

@@ -13,6 +13,7 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import type { Flags, FlagValues, ValueKind } from './flag.ts';
 import type { WrittenKeys } from './keys/change/batch.ts';
 import type { Journal, JournalUpdate } from './keys/change/journal.ts';
+import type { Revert } from './keys/change/revert-plan.ts';
 import type { ValueEditor } from './keys/value-edit.ts';
 
 /** `argv` is the command line. The console and scenarios also accept all commands of the shell. */
@@ -155,6 +156,8 @@ export interface CommandResult extends JournalUpdate {
   readonly table?: CommandResultTable;
   /** Asks the console to open its editor. `kv` is null for a new key. */
   readonly toEdit?: { readonly key: string; readonly kv: KeyValue | null; readonly discardsDraft: boolean };
+  /** Asks the console to show this revert, and to apply it once the user confirms. */
+  readonly toRevert?: { readonly revert: Revert; readonly dropsLeases: boolean; readonly notes: readonly string[] };
 }
 
 /** A change to keys that was planned, so that the user can see it first. */

@@ -57,7 +57,10 @@ const CHECK_MEMBERS = 'see member ls, and repeat the command';
  * is never reported as unknown. `diagnosis` replaces the general advice.
  */
 export function commandResultFromError(error: unknown, changes: boolean, diagnosis: string | null = null): CommandResult {
-  if (error instanceof UsageError) return failedResult('USAGE', 'definite', error.message, error.next, 2);
+  if (error instanceof UsageError) {
+    const refused = failedResult('USAGE', 'definite', error.message, error.next, 2);
+    return { ...refused, lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)) };
+  }
   if (!(error instanceof RpcError)) {
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
   }

@@ -18,6 +18,8 @@ interface FlagSyntax {
   /** The letter of its short form on the command line. */
   readonly short?: string;
   readonly isPromptOnly?: boolean;
+  /** Without a value, the flag takes the only name on the line: see flag-values.ts. */
+  readonly selectsKeys?: boolean;
 }
 
 export interface Flag<T = unknown> extends FlagSyntax {
@@ -54,6 +56,7 @@ export const flag = {
   switch: (summary: string): Flag<boolean> => ({ kind: null, summary, absent: false, parse: () => true }),
   text: (summary: string, placeholder = 'text'): OptionalFlag<string> => custom({ kind: 'text', summary, placeholder }, String),
   key: (summary: string): OptionalFlag<string> => custom({ kind: 'key', summary }, String),
+  prefix: (summary: string): OptionalFlag<string> => custom({ kind: 'key', summary, selectsKeys: true }, String),
   file: (summary: string, placeholder = 'file'): OptionalFlag<string> => custom({ kind: 'file', summary, placeholder }, String),
   /** May be repeated. */
   list: (summary: string, placeholder: string): Flag<readonly string[]> => ({
@@ -83,6 +86,12 @@ export interface NamedFlag extends Flag {
 export function listFlags(flags: Flags): readonly NamedFlag[] {
   return Object.entries(flags).map(([key, each]) => ({ ...each, key, name: key.replace(/[A-Z]/g, '-$&').toLowerCase() }));
 }
+
+export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): string {
+  return choices?.join('|') ?? (placeholder ?? kind ?? '').toUpperCase();
+}
+
+export const formatFlag = (flag: NamedFlag): string => `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
 
 export interface GivenFlag {
   readonly key: string;

@@ -10,7 +10,7 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
-import { UsageError } from '../../base/usage-error.ts';
+import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import {
@@ -25,6 +25,7 @@ import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
 import {
+  argvName,
   type CommandArgs,
   type CommandContext,
   type CommandResult,
@@ -67,6 +68,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }
   const consequence = action === null ? null : predictActionConsequence(driver.status(), action);
+  const help = context.clusterFlags === undefined ? `see help ${spec.name}` : `see raftkv-tui ${argvName(spec)} --help`;
   let reviewed: CommandReview['run'];
 
   const question: PreparedCommand['question'] = async (where) => {
@@ -86,7 +88,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     } catch (error) {
       const isRefusal = error instanceof UsageError || isCompacted(error) || context.signal.aborted;
       if (!isRefusal) return ask(`what it affects cannot be read (${errorMessageOf(error)})`);
-      reviewed = async () => commandResultFromError(error, false);
+      reviewed = async () => commandResultFromError(withNextStep(error, help), false);
       return null;
     }
   };
@@ -105,7 +107,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {
-      return commandResultFromError(error, effect !== 'reads', await diagnoseFailure(error, context));
+      return commandResultFromError(withNextStep(error, help), effect !== 'reads', await diagnoseFailure(error, context));
     }
   };
   return { spec, effect, action, consequence, question, run };

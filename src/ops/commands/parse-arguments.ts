@@ -1,12 +1,15 @@
 /** Assigns the words of a command line to the parameters and flags of a command's spec. */
 
+import { assert } from '../../base/assert.ts';
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandArgs, CommandParamSpec, CommandSpec } from './command.ts';
-import { atColumn, type Flag, type Flags, type GivenFlag, listFlags, type NamedFlag, parseChoice, parseFlags } from './flag.ts';
+import { atColumn, type Flags, formatFlag, type GivenFlag, listFlags, parseChoice, parseFlags } from './flag.ts';
+import { settleFlagValues } from './flag-values.ts';
 
-export type CommandSyntax<F extends Flags = Flags> = Pick<CommandSpec, 'name' | 'params'> & { readonly flags: F };
+export type CommandSyntax<F extends Flags = Flags> = Pick<CommandSpec, 'name' | 'params'> &
+  Partial<Pick<CommandSpec, 'summary' | 'examples'>> & { readonly flags: F };
 
 /** Formats how a command is typed, for help and error texts, for example `put KEY VALUE [--deadline DURATION]`. */
 export function formatCommandUsage(spec: CommandSyntax): string {
@@ -17,12 +20,6 @@ export function formatCommandUsage(spec: CommandSyntax): string {
   const flags = listFlags(spec.flags).map((flag) => `[${formatFlag(flag)}]`);
   return [spec.name, ...params, ...flags].join(' ');
 }
-
-export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): string {
-  return choices?.join('|') ?? (placeholder ?? kind ?? '').toUpperCase();
-}
-
-export const formatFlag = (flag: NamedFlag): string => `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
 
 /** Gives the arguments columns, as if they were typed on one line, so that errors can point to a word. */
 export function commandLineWordsFromArgv(texts: readonly string[]): readonly CommandLineWord[] {
@@ -50,7 +47,7 @@ export function splitArguments(
 ): { readonly positional: readonly string[]; readonly given: readonly GivenFlag[] } {
   const positional: string[] = [];
   const given: GivenFlag[] = [];
-  const queue = words.values();
+  const queue = settleFlagValues(listFlags(spec.flags), words, 'shell').values();
   let flagsEnded = false;
   for (const word of queue) {
     const isFlag: boolean = !flagsEnded && !word.quoted && word.text.startsWith('--');
@@ -63,21 +60,32 @@ export function splitArguments(
       positional.push(choices === undefined ? word.text : atColumn(word.start, () => parseChoice(word.text, name, choices)));
     }
   }
-  assertComplete(spec, positional, given, words.at(-1)?.end ?? null);
+  const missing = findMissingArgument(spec, positional, given);
+  if (missing !== null)
+    throw new UsageError(missing, { column: words.at(-1)?.end ?? null, details: describeUse(spec), next: hintOf(spec) });
   return { positional, given };
 }
 
-export function assertComplete(
+/** Says which required argument is missing; null if none is. */
+export function findMissingArgument(
   spec: CommandSyntax,
   positional: readonly string[],
   given: readonly GivenFlag[],
-  column: number | null = null,
-): void {
+): string | null {
   const missing = spec.params
     .slice(positional.length)
     .find(({ required, replacedBy = [] }) => required && !given.some(({ key }) => replacedBy.includes(key)));
-  if (missing === undefined) return;
-  throw new UsageError(`${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`, { column, next: hintOf(spec) });
+  return missing === undefined ? null : `${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`;
+}
+
+/** The summary and the examples of a command, for a line with a wrong number of arguments. */
+export function describeUse({ summary, examples = [] }: Pick<CommandSyntax, 'summary' | 'examples'>): readonly string[] {
+  return summary === undefined ? [] : [summary, 'Examples:', ...examples.map((example) => `  ${example}`)];
+}
+
+/** Advice for a flag that other commands have, but that this one takes as an argument: `keys --prefix user:`. */
+export function adviseOnArgumentAsFlag({ params }: CommandSyntax, name: string): string | null {
+  return params.some((param) => param.name === name) ? `leave out --${name}, and write only its value` : null;
 }
 
 export function bindArguments<F extends Flags>(
@@ -106,7 +114,7 @@ function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => Co
     const names = flags.map((each) => each.name);
     throw new UsageError(`${spec.name} has no flag --${name}`, {
       column: word.start,
-      next: didYouMean(name, names, '--') ?? hintOf(spec),
+      next: adviseOnArgumentAsFlag(spec, name) ?? didYouMean(name, names, '--') ?? hintOf(spec),
     });
   }
   if (flag.kind === null) {
@@ -114,15 +122,14 @@ function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => Co
     return { key: flag.key, text: '' };
   }
   const value = equals >= 0 ? { ...word, text: word.text.slice(equals + 1) } : takeNext();
-  if (value === undefined)
-    throw new UsageError(`--${name} needs a value`, { column: word.end, next: `write ${formatFlag(flag)}` });
+  assert(value !== undefined, 'settleFlagValues has refused a flag without a value');
   return { key: flag.key, text: value.text, column: value.start };
 }
 
 function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {
   const quoting = spec.params.some((param) => param.kind === 'value' || param.kind === 'key');
-  const next = quoting ? `${hintOf(spec)}; quote text that has spaces` : hintOf(spec);
-  return new UsageError(`unexpected argument "${word.text}"`, { column: word.start, next });
+  const next = quoting ? `quote text that has spaces; ${hintOf(spec)}` : hintOf(spec);
+  return new UsageError(`unexpected argument "${word.text}"`, { column: word.start, details: describeUse(spec), next });
 }
 
 function hintOf(spec: CommandSyntax): string {

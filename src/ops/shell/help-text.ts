@@ -2,8 +2,8 @@
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import type { CommandGroup, CommandSpec } from '../commands/command.ts';
-import { listFlags } from '../commands/flag.ts';
-import { formatCommandUsage, formatFlag } from '../commands/parse-arguments.ts';
+import { formatFlag, listFlags } from '../commands/flag.ts';
+import { formatCommandUsage } from '../commands/parse-arguments.ts';
 
 export function formatCommandList(specs: readonly CommandSpec[]): readonly string[] {
   const groups: readonly CommandGroup[] = [...new Set(specs.map((spec) => spec.group))];

@@ -1,7 +1,8 @@
 /** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
-import { UsageError } from '../../base/usage-error.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
@@ -19,6 +20,7 @@ import {
   rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
+import { answerArgumentGuess, formatForShell, type LineFormatter } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -44,7 +46,7 @@ export function parseShellLineToCommand(
     format = typed.format;
     return { ok: true, command: prepareWords(typed, specs, context, surface) };
   } catch (error) {
-    const problem = errorResult(line, error);
+    const problem = errorResult(line, withNextStep(error, adviseHelp(line, surface)));
     return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
   }
 }
@@ -57,8 +59,10 @@ function prepareWords(
 ): PreparedCommand {
   const repeated = parseRepeatCount(words);
   const typed = repeated?.rest ?? words;
-  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs), specs);
+  const formatLine = lineFormatterOf(base);
+  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, formatLine), specs);
   const spec = findCommand(name.text, specs);
+  refuseGuessedArgument(name, rest, formatLine);
   if (spec === null) throw unavailableError([name, ...rest], surface, base);
   const emit = createResultEmitter(base.emit, format);
   const context = { ...base, ...(emit === undefined ? {} : { emit }) };
@@ -70,6 +74,30 @@ function prepareWords(
     run: async () =>
       applyOutputFormat(withNotice(await runAll(), differenceNotice(typed)), spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format),
   };
+}
+
+/** A command of the command line gets the flags that select this cluster. */
+function lineFormatterOf({ driver }: CommandContext): LineFormatter {
+  return (line) => formatForShell(line, (bare) => onThisCluster(driver, bare));
+}
+
+function onThisCluster(driver: CommandContext['driver'], line: string): string {
+  const { dir } = driver.status();
+  return dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line);
+}
+
+/** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
+function refuseGuessedArgument(name: CommandLineWord, rest: readonly CommandLineWord[], format: LineFormatter): void {
+  const argument = rest.find(({ text }) => !/^-[a-z]+$/.test(text));
+  if (argument === undefined || argument.text.startsWith('--')) return;
+  const command = name.text.toLowerCase();
+  const next = answerArgumentGuess(command, quoteWordIfNeeded(argument.text), format);
+  if (next !== null) throw new UsageError(`${command} cannot take "${argument.text}"`, { column: argument.start, next });
+}
+
+function adviseHelp(line: string, surface: CommandSurface): string {
+  const spec = findCommand(/\S+/.exec(line)?.[0] ?? '', listAvailableCommands(surface, null));
+  return spec === null ? 'help lists all commands' : `see help ${spec.name}`;
 }
 
 /** Runs a command line of the shell without asking for confirmation. For scripts. */
@@ -100,6 +128,8 @@ function withoutGroup(
   return [second, ...words.slice(2)];
 }
 
+const OTHER_COMMANDS = 'help lists the commands that work here';
+
 function unavailableError(
   words: readonly [CommandLineWord, ...CommandLineWord[]],
   surface: CommandSurface,
@@ -109,23 +139,18 @@ function unavailableError(
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
   if (spec !== null && wall !== undefined && readOnlyReason !== undefined)
-    return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`);
+    return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`, { next: OTHER_COMMANDS });
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   if (spec?.name === 'undo')
     return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: 'to take back a change to keys, use revert' });
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
-  if (limit) return new UsageError(limit);
-  if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs));
+  if (limit) return new UsageError(limit, { next: OTHER_COMMANDS });
+  if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: OTHER_COMMANDS });
   const line = words
     .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
     .join(' ');
-  const { dir } = driver.status();
-  rejectCliOnlyCommand(
-    text,
-    line,
-    dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line),
-  );
+  rejectCliOnlyCommand(text, line, onThisCluster(driver, line));
   return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);
 }
 

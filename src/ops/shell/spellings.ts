@@ -1,15 +1,19 @@
 /** Translates commands of redis-cli and etcdctl to those of this program's shell, or explains that there is no equivalent. */
 
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { smallestKeyAfter } from '../../store/kv/key-order.ts';
 import type { CommandResult, CommandSpec } from '../commands/command.ts';
-import { listFlags } from '../commands/flag.ts';
+import { flag, listFlags } from '../commands/flag.ts';
+import { sortWords } from '../commands/flag-values.ts';
+import { DELETE_COMMAND } from '../commands/keys/delete-command.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from '../commands/keys/key-pattern.ts';
 import { LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
 import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
 import { respellEtcdctlFlags } from './etcdctl-flags.ts';
+import { answerCommandGuess, formatForShell, type LineFormatter } from './guesses.ts';
 
 /** `rest` are the words after the command. Returns null if redis-cli or etcdctl would reject them. */
 type Translation = (rest: readonly CommandLineWord[], first: CommandLineWord) => readonly CommandLineWord[] | null;
@@ -26,7 +30,6 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   endpoint: endpointOf,
   'move-leader': (rest, first) => [replaceWord(first, 'transfer'), ...rest],
   get: rangeOfGet,
-  watch: watchOf,
   keys: ([pattern, ...rest], first) => (pattern === undefined ? null : [first, ...plainPrefix(pattern), ...rest]),
   scan: scanOf,
   set: putOfSet,
@@ -38,41 +41,12 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   elect: claimOfElect,
 };
 
-const NO_SUCH: readonly (readonly [RegExp, string])[] = [
-  [/^(p?expire(at)?|persist)$/, 'put KEY VALUE --ttl 30s sets the value and its time to live; without --ttl the key stays'],
-  [/^exists$/, 'exists takes one key'],
-  [/^(dbsize|info|ping)$/, 'dbsize, info and ping take no arguments'],
-  [/^mget$/, "txn 'get a' 'get b' reads several keys at one revision"],
-  [/^mset(nx)?$/, "txn 'put a 1' 'put b 2' writes several keys in one step"],
-  [/^getdel$/, "txn 'get KEY' 'del KEY' reads and deletes in one step"],
-  [/^renamenx$/, 'rename OLD NEW replaces no key unless you add --overwrite'],
-  [
-    /^(h(m?[gs]et|getall|del|keys|vals|exists|len|incrby)|[lr](push|pop)|l(range|len)|[sz](add|rem|card)|smembers|zrange|xadd|type)$/,
-    'a value is text or bytes; give each field or member a key under one prefix, and list them with range --prefix P',
-  ],
-  [/^select$/, 'there is one set of keys; separate yours by a prefix, or choose another cluster with --cluster NAME'],
-  [/^(auth|user|role)$/, 'access is by token, and every client token can access every key; raftkv-tui takes --token-file FILE'],
-  [/^alarm$/, 'doctor lists what is wrong, a full quota included'],
-  [/^publish$/, 'put KEY VALUE reaches every watch KEY'],
-  [/^shutdown$/, 'raftkv-tui stop stops the nodes and keeps their data'],
-  [/^version$/, 'raftkv-tui --version shows the version of this program, and member those of the nodes'],
-  [/^make-mirror$/, 'raftkv-tui export FILE, then import FILE into the other cluster'],
-  [/^p?ttl$/, 'get KEY shows the lease of the key, and lease ttl ID the time left'],
-  [
-    /^(incr|decr|incrby|decrby|append|getset)$/,
-    'get the value, then cas KEY OLD NEW: it changes nothing if another client was faster',
-  ],
-  [/^(multi|exec|discard|eval)$/, "txn runs several operations atomically: txn 'put a 1' 'put b 2'"],
-  [/^flush(all|db)$/, 'del --all deletes all keys'],
-  [/^(monitor|p?subscribe)$/, 'watch --prefix "" shows every change'],
-  [/^endpoint$/, 'endpoint status, endpoint health and status show every node'],
-  [/^(defrag|bgsave|save)$/, 'nodes take snapshots by themselves; raftkv-tui backup FILE saves all keys'],
-];
-
 /** Returns other words unchanged. Throws a UsageError for a command that has no equivalent. */
 export function translateRedisEtcdSyntax(
   typed: readonly CommandLineWord[],
   specs: readonly CommandSpec[],
+  format: LineFormatter = formatForShell,
+  quote: (text: string) => string = quoteWordIfNeeded,
 ): readonly CommandLineWord[] {
   const [first] = typed;
   if (first === undefined || first.quoted) return typed;
@@ -82,8 +56,9 @@ export function translateRedisEtcdSyntax(
   const rest = words.slice(1);
   const translated = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
   if (translated !== undefined && translated !== null) return translated;
-  const next = own === null ? NO_SUCH.find(([pattern]) => pattern.test(name))?.[1] : undefined;
-  if (next === undefined) return words;
+  const argument = rest.find(({ text }) => !text.startsWith('-'));
+  const next = own === null ? answerCommandGuess(name, argument && quote(argument.text), format) : null;
+  if (next === null) return words;
   const what = Object.hasOwn(TRANSLATIONS, name) ? `such form of "${first.text}"` : `command "${first.text}"`;
   throw new UsageError(`there is no ${what}`, { column: first.start, next });
 }
@@ -128,55 +103,26 @@ function endpointOf(rest: readonly CommandLineWord[], first: CommandLineWord): r
   return isOne(args, 'status') || isOne(args, 'health') ? [replaceWord(first, 'status')] : null;
 }
 
-const DELETE_FLAGS_WITH_VALUE: readonly string[] = ['--deadline', '--if-revision', '--prefix', '--from', '--to'];
-const isFlag = (word: CommandLineWord | undefined): boolean => word?.quoted === false && /^--./.test(word.text);
+const DELETE_FLAGS = listFlags({ ...DELETE_COMMAND.flags, fromKey: flag.switch('') });
 
-/**
- * Translates `del` of etcdctl, where `--prefix` and `--from-key` have no value, and a second key is the end of a range.
- * In redis, a second key is another key to delete.
- */
+/** Translates etcdctl's `del A --from-key`. A second key is the end of a range in etcdctl, but another key to delete in redis. */
 function delOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
-  const isSwitch = ({ text, quoted }: CommandLineWord, i: number): boolean =>
-    !quoted && (text === '--from-key' || (text === '--prefix' && (rest[i + 1] === undefined || isFlag(rest[i + 1]))));
-  const isValue = (i: number): boolean => {
-    const before = rest[i - 1];
-    return before !== undefined && !before.quoted && DELETE_FLAGS_WITH_VALUE.includes(before.text) && !isSwitch(before, i - 1);
-  };
-  const keys = rest.filter((word, i) => !isFlag(word) && !isValue(i));
-  const [a, b] = keys;
-  const etcdSwitch = rest.find(isSwitch);
-  if (a !== undefined && b === undefined && etcdSwitch !== undefined) {
-    const others = rest.filter((word) => word !== a && word !== etcdSwitch);
-    return [first, replaceWord(etcdSwitch, etcdSwitch.text === '--prefix' ? '--prefix' : '--from'), a, ...others];
+  const { names, flags } = sortWords(DELETE_FLAGS, rest, 'shell');
+  const [key, second] = names;
+  // The word after an unknown flag may be its value. The parser refuses that flag.
+  if (key === undefined || flags.some((each) => each.flag === null || each.lacksValue)) return null;
+  // In `del -r app/`, the first word is not meant as a key.
+  if (second !== undefined && names.some(({ text }) => /^-[a-z]+$/i.test(text))) return null;
+  if (second !== undefined) {
+    const means = 'redis-cli deletes each of these keys, etcdctl all from the first up to the second';
+    throw new UsageError(`${first.text} takes one key: ${means}`, {
+      column: second.start,
+      next: 'write one del for each key, or del --from A --to B',
+    });
   }
-  if (a === undefined || b === undefined) return null;
-  const means = 'redis-cli deletes each of these keys, etcdctl all from the first up to the second';
-  throw new UsageError(`${first.text} takes one key: ${means}`, {
-    column: b.start,
-    next: 'write one del for each key, or del --from A --to B',
-  });
-}
-
-/** Translates etcdctl's `watch P --prefix`, where the flag has no value. */
-function watchOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
-  const at = rest.findIndex(
-    (word, i) => isFlag(word) && word.text === '--prefix' && (i === rest.length - 1 || isFlag(rest[i + 1])),
-  );
-  const [key] = splitKeys(rest, WATCH_FLAGS_WITH_VALUE).keys;
-  if (at < 0 || key === undefined) return null;
-  return [first, replaceWord(first, '--prefix'), key, ...rest.filter((word, i) => word !== key && i !== at)];
-}
-
-const WATCH_FLAGS_WITH_VALUE: readonly string[] = ['--rev', '--from-revision', '--limit', '--deadline'];
-
-/** Separates the keys of a line from its flags and their values. */
-function splitKeys(
-  rest: readonly CommandLineWord[],
-  withValue: readonly string[],
-): Record<'keys' | 'flags', readonly CommandLineWord[]> {
-  const isValue = (i: number): boolean => isFlag(rest[i - 1]) && withValue.includes(rest[i - 1]?.text ?? '');
-  const isOfFlag = ({ text, quoted }: CommandLineWord, i: number): boolean => (!quoted && text.startsWith('--')) || isValue(i);
-  return { keys: rest.filter((word, i) => !isOfFlag(word, i)), flags: rest.filter(isOfFlag) };
+  const fromKey = flags.find(({ word }) => word.text === '--from-key')?.word;
+  if (fromKey === undefined) return null;
+  return [first, replaceWord(fromKey, `--from=${key.text}`), ...rest.filter((word) => word !== key && word !== fromKey)];
 }
 
 /** Translates redis' `set k v ex 60` and `set k v nx`. Returns null for other options, which the command `put` then refuses. */
@@ -231,7 +177,8 @@ function claimOfElect(rest: readonly CommandLineWord[], first: CommandLineWord):
 }
 
 const RANGE_FLAGS: Readonly<Record<string, string>> = { '--count-only': '--count', '--print-value-only': '--values-only' };
-const WITH_VALUE: readonly string[] = ['--limit', '--rev', '--consistency', '--read-from', '--deadline'];
+/** In etcdctl's `get`, `--prefix` is a switch. */
+const GET_FLAGS = listFlags({ ...RANGE_COMMAND.flags, prefix: flag.switch('') });
 /** Flags of `get` that `range` has and `get` has not. */
 const LIST_FLAG = /^--(count(-only)?|keys-only|limit(=.*)?)$/;
 /** Flags that change nothing for one key: this shell's `get` shows only the value. */
@@ -239,21 +186,24 @@ const IDLE_FLAGS: readonly string[] = ['--print-value-only', '--reverse'];
 
 /** Translates etcdctl's `get P --prefix`, `get A B` and `get A --from-key` to the command `range`. */
 function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
-  const { keys, flags: typed } = splitKeys(rest, WITH_VALUE);
+  const { names: keys } = sortWords(GET_FLAGS, rest, 'shell');
+  const isKey = new Set(keys);
+  const typed = rest.filter((word) => !isKey.has(word));
   const [key, end, ...more] = keys;
   const inOurs = (word: CommandLineWord): CommandLineWord => ({ ...word, text: RANGE_FLAGS[word.text] ?? word.text });
   if (key === undefined)
-    return typed.some(({ text }) => text.startsWith('--prefix=')) ? [replaceWord(first, 'range'), ...typed.map(inOurs)] : null;
+    return typed.some(({ text }) => /^--prefix(=|$)/.test(text)) ? [replaceWord(first, 'range'), ...typed.map(inOurs)] : null;
   // etcdctl's switches may be written `--prefix=true`.
   const flags = typed
     .filter(({ text }) => !/^--.*=false$/.test(text))
     .map((word) => ({ ...word, text: word.text.replace(/=true$/, '') }));
   const has = (flag: string): boolean => flags.some(({ text, quoted }) => !quoted && text === flag);
   const others = flags.filter(({ text }) => text !== '--prefix' && text !== '--from-key');
-  // The word after an unknown flag may be its value. `range` then refuses that flag, not `--prefix`.
   if (has('--prefix') || has('--from-key')) {
-    const which = has('--prefix') ? [replaceWord(first, '--prefix'), ...keys] : keys;
-    return [replaceWord(first, 'range'), ...which, ...others.map(inOurs)];
+    // As the last word, `--prefix` has no value, so it takes the key. Quoted keys need no `--` before them.
+    const prefix = has('--prefix') ? [replaceWord(first, '--prefix')] : [];
+    const options = others.filter(({ text, quoted }) => quoted || text !== '--').map(inOurs);
+    return [replaceWord(first, 'range'), ...keys.map((word) => ({ ...word, quoted: true })), ...options, ...prefix];
   }
   if (more.length > 0 || has('--') || (end !== undefined && flags.some(isUnknownToRange))) return null;
   if (end !== undefined || flags.some(({ text }) => LIST_FLAG.test(text))) {
@@ -266,7 +216,7 @@ function rangeOfGet(rest: readonly CommandLineWord[], first: CommandLineWord): r
 
 function isUnknownToRange(word: CommandLineWord): boolean {
   const known = [...Object.keys(RANGE_FLAGS), ...listFlags(RANGE_COMMAND.flags).map(({ name }) => `--${name}`)];
-  return isFlag(word) && !known.includes(word.text.replace(/=.*/, ''));
+  return !word.quoted && /^--./.test(word.text) && !known.includes(word.text.replace(/=.*/, ''));
 }
 
 /** Translates `user:*` to the prefix `user:`. A quoted pattern stays, since it may be a key with a star. */

@@ -34,7 +34,7 @@ describe('a script', () => {
     ['cluster 3\ncluster 3', 'a.txt:2: a scenario has one cluster'],
     ['cluster 12', 'a.txt:1: the number of nodes cannot be "12"; write a whole number from 1 to 9'],
     ['cluster 3\nkil n1', 'a.txt:2: there is no verb "kil"; did you mean kill?'],
-    ['cluster 3\nwiat 2s', 'a.txt:2: there is no verb "wiat"; did you mean wait or hint?'],
+    ['cluster 3\nwiat 2s', 'a.txt:2: there is no verb "wiat"; did you mean wait?'],
     [
       'cluster 3\nput x',
       'a.txt:2: put needs VALUE: the new value, up to 1 MiB; usage: put KEY VALUE [--ttl DURATION] [--lease ID] [--deadline DURATION] [--secret]',

@@ -1,6 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
-import { COMMAND_REGISTRY } from '../../../src/ops/commands/registry.ts';
+import { parseCommandArguments } from '../../../src/ops/commands/parse-arguments.ts';
+import { COMMAND_REGISTRY, findCommand } from '../../../src/ops/commands/registry.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
 import { translateRedisEtcdSyntax } from '../../../src/ops/shell/spellings.ts';
 import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
@@ -98,8 +99,10 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['watch --prefix --rev=0 city:', 'watch --prefix city: --rev=0'],
     ['watch --prefix city: --limit 1', 'watch --prefix city: --limit 1'],
   ])('reads %s as %s', (line, own) => {
-    const words = translateRedisEtcdSyntax(splitCommandLine(line), COMMAND_REGISTRY);
-    expect(words.map(({ text }) => text).join(' ')).toBe(own);
+    const watch = findCommand('watch');
+    assert(watch !== null);
+    const words = translateRedisEtcdSyntax(splitCommandLine(line), COMMAND_REGISTRY).slice(1);
+    expect(parseCommandArguments(watch, words)).toEqual(parseCommandArguments(watch, splitCommandLine(own).slice(1)));
   });
 
   it('hands the leadership over by move-leader', async () => {
@@ -123,7 +126,7 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['incr k', 'cas KEY OLD NEW'],
     ['multi', 'txn runs several operations atomically'],
     ['flushall', 'del --all'],
-    ['monitor', 'watch --prefix "" shows every change'],
+    ['monitor', 'to see every change: watch --prefix ""'],
     ['keys us[ae]r', 'PREFIX*'],
     ['keys "us[ae]r"', 'PREFIX*'],
     ['del a b', 'redis-cli deletes each of these keys, etcdctl all from the first up to the second'],

@@ -2,7 +2,7 @@
 
 import type { Run } from '../../../ops/commands/keys/change/executor.ts';
 import type { Batch } from '../../../ops/commands/keys/change/plan.ts';
-import type { LastChange } from '../../../ops/commands/keys/change/revert-plan.ts';
+import type { LastChange, RevertToRevision } from '../../../ops/commands/keys/change/revert-plan.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
 import { hasExpiredLeases } from '../../../ops/commands/keys/change/wording.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
@@ -23,7 +23,9 @@ export interface KeyAction {
   /** The revision of the first plan, once a part of it was applied. */
   readonly resumes: number | null;
   readonly run: Run;
+  /** What the verb `undo` takes back: the last change of this console, or what the command `revert` has named. */
   readonly undo: LastChange | null;
+  readonly target: RevertToRevision | null;
   /** Why the plan could not be undone. */
   readonly revertProblem: string | null;
   /** The preview from which this export began, and to which it returns. */

@@ -68,14 +68,15 @@ export const planRowCount = (state: State, action: KeyAction): number =>
   roomBelow(state, remarkRows(action, innerArea(state.size).width));
 
 export function renderActionPanel(state: State, action: KeyAction, { width }: Area, glyphs: Glyphs): readonly Row[] {
-  const { verb, stage, undo, run, selections, top } = action;
+  const { verb, stage, undo, target, run, selections, top } = action;
   const remarks = remarkRows(action, width);
   const [room, items, count] = [
     roomBelow(state, remarks),
     stage === 'review' ? listPlanItems(action) : [],
     run.plan.changes.length,
   ];
-  const subject = undo?.entry.label ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
+  const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
+  const subject = change ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
   const position = items.length > room ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)] : [];
   const title = panelTitle(`${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(), width, glyphs, position);
   if (stage === 'naming') {

@@ -7,6 +7,7 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterDriver } from '../../../ops/cluster/driver.ts';
 import { atRevision } from '../../../ops/cluster/recording/past-keys.ts';
+import type { CommandResult } from '../../../ops/commands/command.ts';
 import {
   advance,
   conclude,
@@ -21,7 +22,7 @@ import {
 import { findRevertProblem } from '../../../ops/commands/keys/change/history-room.ts';
 import type { Journal } from '../../../ops/commands/keys/change/journal.ts';
 import { createPlanBudget, planCopy, planDelete } from '../../../ops/commands/keys/change/plan.ts';
-import { planLastRevert } from '../../../ops/commands/keys/change/revert-plan.ts';
+import { planAgain, planLastRevert } from '../../../ops/commands/keys/change/revert-plan.ts';
 import { readKeys, visitSelection } from '../../../ops/commands/keys/change/selection.ts';
 import { describeProgress, describeRemarks, explainNoRevert, NOT_IN_HISTORY } from '../../../ops/commands/keys/change/wording.ts';
 import { applyLineEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
@@ -34,7 +35,7 @@ import { keyFor } from '../../input/keymap.ts';
 import { addToJournal, keyJournal } from '../../state/key-journal.ts';
 import { describeReadError } from '../../state/load.ts';
 import { startTask } from '../../state/messages.ts';
-import { type List, type Overlay, ownState, show } from '../../state/pane.ts';
+import { type List, type Overlay, overlayOf, ownState, show } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
 import { canDropLeases, type KeyAction, needsOverride, newNameOf, soleSourceOf } from './action-state.ts';
 import { listActionHints, listPlanItems, planRowCount, renderActionLine, renderActionPanel } from './action-view.ts';
@@ -50,6 +51,13 @@ export const keyAction: Overlay<KeyAction> = {
   statusLine: (_, action, width, glyphs) => renderActionLine(action, width, glyphs),
   hints: (_, action) => listActionHints(action),
   cancel,
+  update: (state, message) => {
+    const asked = message.type === 'finished' ? message.result.toRevert : undefined;
+    if (asked === undefined) return state;
+    return overlayOf(state)?.isModal
+      ? notify(state, 'Nothing was reverted, because another question is open.', 'warn')
+      : beginRevert(state, asked);
+  },
   onKey: (state, action, key) => {
     const name = keyName(key) ?? '';
     if (name === 'escape') return cancel(state, action);
@@ -73,8 +81,8 @@ const NO_CHANGE = [
   'This console has no change to a key that it could undo.',
   'The command revert takes back earlier changes, and brings back deleted keys:',
   '  :revert KEY                       the last change of one key',
-  '  :revert --prefix P --to REVISION  all keys with a prefix',
-  '  :history KEY                      lists the revisions of a key',
+  '  :revert --prefix P                lists the recent changes of a folder',
+  '  :revert --prefix P --to REVISION  brings the folder back to a revision',
 ];
 
 const atStage = (state: State, action: KeyAction, stage: KeyAction['stage'], ...notes: readonly string[]): State =>
@@ -83,7 +91,7 @@ const atStage = (state: State, action: KeyAction, stage: KeyAction['stage'], ...
 function onReviewKey(state: State, action: KeyAction, name: string): State {
   if (name === 'n' || (name === 'enter' && isOver(action.run))) return cancel(state, action);
   if (name === 'L' && canDropLeases(action)) return readPlan(state, { ...action, dropsLeases: !action.dropsLeases });
-  if (name === 'X' && action.verb !== 'undo')
+  if (name === 'X' && (action.verb !== 'undo' || action.revertProblem !== null))
     return atStage(state, { ...action, verb: 'export', line: EXPORT_FILE, previewed: action }, 'naming');
   const accepts = needsOverride(action) ? name === 'O' : name === 'enter' || name === 'y';
   if (!accepts || isOver(action.run)) return moveByKey(state, planList(state, action), name) ?? state;
@@ -117,10 +125,24 @@ export function beginAction(before: State, verb: KeyAction['verb']): State {
   if (verb === 'undo' && keyJournal.get(before).entries.length === 0)
     return show(before, 'output', { title: 'undo', lines: NO_CHANGE, prose: false });
   if (verb !== 'undo' && selections.length === 0) return notify(before, 'No key under the cursor.');
-  const state = { ...before, nextId: before.nextId + 1 };
+  const [state, action] = createAction(before, verb, selections);
+  if (verb === 'undo') return readPlan(state, action);
+  const notes = describeUnselected(state);
+  return verb === 'delete' ? readPlan(state, action, ...notes) : atStage(state, action, 'naming', ...notes);
+}
+
+/** The command `revert` has read the plan. From here on, it is the same as an undo. */
+function beginRevert(before: State, { revert, dropsLeases, notes }: NonNullable<CommandResult['toRevert']>): State {
+  const [state, created] = createAction(before, 'undo', []);
+  const subject = 'entry' in revert ? { undo: revert } : { target: revert };
+  const action = { ...created, ...subject, dropsLeases, run: startRun(revert.plan) };
+  return showPlan(state, action, (driver) => withRevertProblem(driver, action), notes);
+}
+
+function createAction(state: State, verb: KeyAction['verb'], selections: KeyAction['selections']): readonly [State, KeyAction] {
   const action: KeyAction = {
     type: 'key-action',
-    id: before.nextId,
+    id: state.nextId,
     verb,
     stage: 'naming',
     since: state.now,
@@ -130,18 +152,28 @@ export function beginAction(before: State, verb: KeyAction['verb']): State {
     resumes: null,
     run: NO_RUN,
     undo: null,
+    target: null,
     revertProblem: null,
     previewed: null,
     notes: [],
     top: 0,
   };
-  if (verb === 'undo') return readPlan(state, action);
-  const notes = describeUnselected(state);
-  return verb === 'delete' ? readPlan(state, action, ...notes) : atStage(state, action, 'naming', ...notes);
+  return [{ ...state, nextId: state.nextId + 1 }, action];
+}
+
+/** The undo of the last change is not itself undone, so it needs no room in the history. */
+async function withRevertProblem(driver: ClusterDriver, action: KeyAction): Promise<KeyAction> {
+  return action.undo === null ? { ...action, revertProblem: await findRevertProblem(driver, action.run.plan.changes) } : action;
 }
 
 async function withPlan(driver: ClusterDriver, action: KeyAction, journal: Journal, signal: AbortSignal): Promise<KeyAction> {
-  const { verb, selections, dropsLeases, resumes } = action;
+  const { verb, selections, dropsLeases, resumes, target } = action;
+  if (target !== null)
+    return withRevertProblem(driver, {
+      ...action,
+      run: startRun(await planAgain(driver.kv, target, dropsLeases, { signal })),
+      top: 0,
+    });
   if (verb === 'undo') {
     // A second plan is for the same change as the first.
     const entries = journal.filter(({ id }) => id === (action.undo?.entry.id ?? id));
@@ -151,26 +183,41 @@ async function withPlan(driver: ClusterDriver, action: KeyAction, journal: Journ
   const plan = await (verb === 'copy' || verb === 'rename'
     ? planCopy(driver, { verb, selections, newName: (each) => newNameOf(action, each), dropsLeases, resumes }, { signal })
     : planDelete(driver.kv, selections, { signal }));
-  return { ...action, run: startRun(plan), revertProblem: await findRevertProblem(driver, plan.changes), top: 0 };
+  return withRevertProblem(driver, { ...action, run: startRun(plan), top: 0 });
 }
 
 const explain = (error: unknown): string =>
   error instanceof UsageError ? [error.message, error.next].filter(Boolean).join('; ') : describeReadError(error);
 
 function readPlan(state: State, action: KeyAction, ...notes: readonly string[]): State {
+  return showPlan(state, action, (driver, signal) => withPlan(driver, action, keyJournal.get(state).entries, signal), notes);
+}
+
+function showPlan(
+  state: State,
+  action: KeyAction,
+  read: (driver: ClusterDriver, signal: AbortSignal) => Promise<KeyAction>,
+  notes: readonly string[],
+): State {
   return startTask(atStage(state, action, 'reading'), {
     name: 'key-action',
-    run: ({ driver, signal }) => withPlan(driver, action, keyJournal.get(state).entries, signal).catch(explain),
+    run: ({ driver, signal }) => read(driver, signal).catch(explain),
     done: (later, planned) => {
       if (ownState(later, keyAction)?.id !== action.id) return later;
-      if (typeof planned === 'string') return atStage(later, action, action.stage === 'naming' ? 'naming' : 'report', planned);
-      return isOver(planned.run) ? reportEmptyPlan(later, planned) : atStage(later, planned, 'review', ...notes);
+      if (typeof planned === 'string')
+        return atStage(later, action, action.stage === 'naming' && action.verb !== 'undo' ? 'naming' : 'report', planned);
+      return isOver(planned.run) ? reportEmptyPlan(later, planned, notes) : atStage(later, planned, 'review', ...notes);
     },
   });
 }
 
-function reportEmptyPlan(before: State, action: KeyAction): State {
-  const { run, undo, resumes, verb } = action;
+function reportEmptyPlan(before: State, action: KeyAction, notes: readonly string[]): State {
+  const { run, undo, target, resumes, verb } = action;
+  if (target !== null) {
+    if (isRefused(run)) return atStage(before, action, 'review', 'No key can be restored.', ...notes);
+    const text = `Nothing was changed. ${explainNoRevert(run.plan)}`;
+    return notes.length === 0 ? notify(closed(before), text) : atStage(before, action, 'report', text, ...notes);
+  }
   if (undo === null)
     return notify(
       closed(marks.reset(before)),
@@ -204,7 +251,7 @@ function continueRun(before: State, action: KeyAction): State {
 function finish(before: State, action: KeyAction, outcome: Outcome): State {
   const [{ verb, undo }, { plan, applied, stop }, done] = [action, outcome, countDone(outcome)];
   const keys = plan.changes.length === 1 ? quoteWordIfNeeded(plan.changes[0]?.key ?? '') : formatCountWithNoun(done, 'key');
-  const label = `${verb} ${undo?.entry.label ?? keys}${stop?.type === 'unknown' ? ', outcome unknown' : ''}`;
+  const label = `${action.target === null ? verb : 'revert'} ${undo?.entry.label ?? keys}${stop?.type === 'unknown' ? ', outcome unknown' : ''}`;
   const noted = addToJournal(before, label, journalUpdateOf(outcome, undo?.entry));
   const deleted = new Set(applied.flatMap((batch) => batch.keys.flatMap(({ key, exists }) => (exists ? [] : key))));
   const state = keyList.set(done === 0 ? noted : dropResults(recordChange(noted, label), deleted), { isOutdated: true });

@@ -11,6 +11,7 @@ import { countDone, execute, journalUpdateOf, type Run, startRun } from './chang
 import { countKeys, type Plan, planCopy } from './change/plan.ts';
 import type { KeySelection } from './change/selection.ts';
 import { describeLeases, describeProgress, describeRemarks } from './change/wording.ts';
+import { describeFolder, findFolder } from './folder.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
 import { describeKeys } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
@@ -124,15 +125,14 @@ function warnOfNeighbours({ changes }: Plan, args: Args): readonly string[] {
   return [`Warning: the prefix also matches keys outside ${inside}, so ${key} becomes ${target}.`];
 }
 
-/** Empty unless OLD is a pattern that a prefix can replace. */
-function adviseOnPattern(verb: Verb, context: CommandContext, args: Args): readonly string[] {
-  const [name, newName] = namesOf(args);
-  const prefix = prefixFromGlobPattern(name);
-  if (!prefix) return [];
+/** The same command for the keys of a folder. NEW ends with a separator if the folder does. */
+function adviseOnFolder(verb: Verb, context: CommandContext, args: Args, prefix: string): readonly string[] {
+  const [, newName] = namesOf(args);
+  const target = prefixFromGlobPattern(newName) ?? newName;
+  const separator = /[/:]$/.test(target) ? '' : (/[/:]$/.exec(prefix)?.[0] ?? '');
   const { overwrite, inBatches, noLease, dryRun } = args.flags;
   const flags = { prefix: true, overwrite, 'in-batches': inBatches, 'no-lease': noLease, 'dry-run': dryRun };
-  const command = formatCommand(context, verb, [prefix, prefixFromGlobPattern(newName) ?? newName], flags);
-  return [`To ${verb} these keys, write: ${command}`];
+  return [`To ${verb} these keys, write: ${formatCommand(context, verb, [prefix, target + separator], flags)}`];
 }
 
 /** Null if the flags allow the plan. */
@@ -201,9 +201,14 @@ async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Pl
   };
   if (plan.changes.length === 0) {
     if (args.flags.resume !== null) return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
-    const advice = adviseOnPattern(verb, context, args);
-    if (advice.length > 0) return refuse(`there is no such key, and ${verb} takes no pattern`, advice);
-    return refuse(args.flags.prefix ? 'no key has this prefix' : 'there is no such key; for a folder, add --prefix');
+    const [name] = namesOf(args);
+    const pattern = prefixFromGlobPattern(name);
+    if (pattern)
+      return refuse(`there is no such key, and ${verb} takes no pattern`, adviseOnFolder(verb, context, args, pattern));
+    if (args.flags.prefix) return refuse('no key has this prefix');
+    const folder = await findFolder(context.driver.kv, name, options);
+    if (folder !== null) return refuse(describeFolder(name), adviseOnFolder(verb, context, args, folder));
+    return refuse('there is no such key; for a folder, add --prefix');
   }
   if (args.flags.dryRun) return listChanges(verb, context, args, run);
   const refusal = findRefusal(run, args);

@@ -4,7 +4,6 @@ import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
-import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
@@ -18,13 +17,14 @@ import { adviseRevert, formatCommand } from './change/advice.ts';
 import { countDone, execute, journalUpdateOf, lastRevisionOf, type Outcome, type Stop } from './change/executor.ts';
 import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
 import { describeProgress, describeRemarks } from './change/wording.ts';
+import { explainFolder, withAdvice } from './folder.ts';
 import { prefixFromGlobPattern } from './key-pattern.ts';
 import { previewKeyChange, previewRangeDelete, selectionAround } from './key-preview.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
 const FLAGS = {
   ifRevision: flag.integer('only if the key was last changed at this revision, as get shows it'),
-  prefix: flag.key('all keys that begin with this'),
+  prefix: flag.prefix('all keys that begin with this'),
   from: flag.key('all keys starting at this one'),
   to: flag.key('all keys before this one'),
   all: flag.switch('all keys of the store'),
@@ -53,7 +53,12 @@ export const DELETE_COMMAND = defineCommand({
   run: async (context, args) => {
     const key = args.values.get('key');
     const range = rangeFromFlags(args);
-    if (args.flags.dryRun) return countRange(context, args, range ?? singleKeyRange(key ?? ''));
+    if (args.flags.dryRun) {
+      const counted = await countRange(context, args, range ?? singleKeyRange(key ?? ''));
+      return key === undefined || counted.exit === 0
+        ? counted
+        : withAdvice(context, counted, await explainMissingKey(context, args, key));
+    }
     if (range !== null) return deleteRange(context, args, range, await planUnseen(context, args, range));
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
     if (args.flags.inBatches) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
@@ -80,25 +85,29 @@ function rangeFromFlags(args: Args): KeyRange | null {
   return isAll ? { prefix: '' } : bounds;
 }
 
-function explainPattern(key: string): string | null {
+/** For a key that does not exist. Null unless its name is a pattern or a folder. */
+async function explainMissingKey(context: CommandContext, args: Args, key: string): Promise<string | null> {
+  const advise = (prefix: string): string =>
+    formatCommand(context, 'del', [], { ...(prefix === '' ? { all: true } : { prefix }), 'dry-run': args.flags.dryRun });
   const prefix = prefixFromGlobPattern(key);
-  if (prefix === null) return key.includes('*') ? 'del takes no pattern; search lists the keys that match one' : null;
-  return `del takes no pattern; to delete these keys, write: del ${prefix === '' ? '--all' : `--prefix ${quoteConsoleShellWord(prefix)}`}`;
+  if (prefix !== null) return `del takes no pattern; to delete these keys, write: ${advise(prefix)}`;
+  if (key.includes('*'))
+    return `del takes no pattern; to list the keys that match it: ${formatCommand(context, 'search', [key], {})}`;
+  return explainFolder(context, key, callOptions(context, args), (folder) => `to delete its keys: ${advise(folder)}`);
 }
 
 async function deleteKey(context: CommandContext, args: Args, key: string): Promise<CommandResult> {
   const started = performance.now();
   const { deleted, revision } = await context.driver.kv.delete(key, callOptions(context, args));
-  const notice = deleted ? null : explainPattern(key);
-  return {
-    ...(notice !== null && { notice }),
-    lines: [`(integer) ${deleted ? 1 : 0}`, ...(notice !== null && context.isInteractive ? [notice] : [])],
+  const result: CommandResult = {
+    lines: [`(integer) ${deleted ? 1 : 0}`],
     raw: deleted ? '1\n' : '0\n',
     json: { deleted, revision },
     ...(deleted && { written: writtenKey(key, revision, false) }),
     exit: deleted ? 0 : 3,
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
+  return deleted ? result : withAdvice(context, result, await explainMissingKey(context, args, key));
 }
 
 async function deleteUnchangedKey(context: CommandContext, args: Args, key: string, modRevision: number): Promise<CommandResult> {

@@ -7,6 +7,7 @@ import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type {
+  CallOptions,
   KeyHistoryWithOptionalOrigins,
   KeyVersionWithOptionalOrigin,
   PutOrDeleteEvent,
@@ -23,6 +24,10 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions, revisionFlag } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
+import { formatCommand } from './change/advice.ts';
+import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
+import { noteReadablePart } from './readable-part.ts';
+import { formatChangedValue, readRecentChanges, readTimes } from './recent-changes.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
@@ -30,6 +35,7 @@ import { keyVersionToJson, watchEventToJson } from './value-json.ts';
 const DEFAULT_VERSIONS = 50;
 
 const HISTORY_FLAGS = {
+  prefix: flag.prefix('the changes of all keys that begin with this; "" means all keys'),
   limit: flag.integer(`at most this many (default ${DEFAULT_VERSIONS}; 0 means all)`, 0, 1e9),
   before: flag.integer('only versions older than this revision', 1),
   consistency: CONSISTENCY_FLAG,
@@ -40,12 +46,13 @@ const history = defineCommand({
   name: 'history',
   aliases: ['versions'],
   group: 'keys and values',
-  summary: 'List the versions of a key and its deletions, newest first, as far back as the nodes keep them.',
-  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true }],
+  summary: 'List the changes and deletions of a key or a prefix, newest first, as far back as the nodes keep them.',
+  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix'] }],
   flags: HISTORY_FLAGS,
-  examples: ['history user:42', 'history user:42 --limit 5 --before 1200'],
+  examples: ['history user:42', 'history user:42 --limit 5 --before 1200', 'history --prefix user:'],
   effect: 'reads',
   run: async (context, args) => {
+    if (args.flags.prefix !== null) return listPrefixHistory(context, args, args.flags.prefix);
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
     const max = args.flags.limit ?? DEFAULT_VERSIONS;
@@ -53,13 +60,58 @@ const history = defineCommand({
     const json = { key, versions: versions.map(keyVersionToJson), ...last };
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatElapsedTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
-    if (versions.length === 0) return { lines: ['(nothing)'], raw: '', json, exit: 3, trailer, ...compacted };
+    if (versions.length === 0) {
+      const nothing: CommandResult = { lines: ['(nothing)'], raw: '', json, exit: 3, trailer, ...compacted };
+      return withAdvice(context, nothing, await adviseOnFolder(context, args, key));
+    }
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
     const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : compacted;
     return { lines: versions.map(versionLine), raw, json, exit: 0, trailer, table: tableOf(versions), ...notice };
   },
 });
+
+/** The keys of a folder may all be deleted, so a name that ends like one gets the advice in any case. */
+async function adviseOnFolder(
+  context: CommandContext,
+  args: CommandArgs<typeof HISTORY_FLAGS>,
+  key: string,
+): Promise<string | null> {
+  const advise = (prefix: string): string => `to list its changes: ${formatCommand(context, 'history', [], { prefix })}`;
+  const [only, second] = listPossibleFolders(key);
+  if (only !== undefined && second === undefined) return `${describeFolder(key)}; ${advise(only)}`;
+  return explainFolder(context, key, readOptions(context, args), advise);
+}
+
+async function listPrefixHistory(
+  context: CommandContext,
+  args: CommandArgs<typeof HISTORY_FLAGS>,
+  prefix: string,
+): Promise<CommandResult> {
+  if (args.values.has('key'))
+    throw new UsageError('history takes either a key or --prefix', { next: 'write history KEY, or history --prefix P' });
+  const [started, options, { before }] = [performance.now(), readOptions(context, args), args.flags];
+  const limit = (args.flags.limit ?? DEFAULT_VERSIONS) || Number.POSITIVE_INFINITY;
+  const { changes, more, since, revision } = await readRecentChanges(context.driver, { prefix, limit, before }, options);
+  const times = await readTimes(context.driver, changes, options);
+  const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
+  const extent = more ? `for older changes, add --before ${since}` : compacted;
+  const rows = changes.map((change) => [
+    String(change.revision),
+    quoteConsoleShellWord(change.key),
+    formatChangedValue(change),
+    times.get(change.revision) ?? '',
+  ]);
+  return noteReadablePart(context.driver, prefix, {
+    lines: rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
+    raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
+    json: { prefix, changes: changes.map(watchEventToJson), more, since, revision },
+    table: { columns: ['REV', 'KEY', 'VALUE', 'TIME'], rows },
+    exit: rows.length === 0 ? 3 : 0,
+    trailer: `rev ${revision}  ${extent}  ${formatElapsedTime(performance.now() - started)}`,
+    ...(since > 1 && { notice: extent }),
+  });
+}
 
 async function versionsOf(
   context: CommandContext,
@@ -115,7 +167,7 @@ function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
 }
 
 const WATCH_FLAGS = {
-  prefix: flag.key('all keys that begin with this; "" means all keys'),
+  prefix: flag.prefix('all keys that begin with this; "" means all keys'),
   fromRevision: flag.integer('start at this revision, which may be an old one', 1),
   rev: revisionFlag('the same, as in etcdctl; 0 starts after the newest'),
   previous: flag.switch('also show the previous value'),
@@ -141,6 +193,7 @@ const watch = defineCommand({
       ...callOptions(context, args),
       ...reportOutages(context),
     });
+    if (query.key !== undefined) void warnOfFolder(context, query.key, callOptions(context, args));
     for await (const event of changes) {
       events += 1;
       last = event.revision;
@@ -150,6 +203,14 @@ const watch = defineCommand({
     return { lines: [], raw: '', json: null, exit: 0, trailer: summarizeEvents(events, last) } satisfies CommandResult;
   },
 });
+
+/** The watch runs in any case, since a key of that name may still be created. */
+async function warnOfFolder(context: CommandContext, key: string, options: CallOptions): Promise<void> {
+  const advise = (prefix: string): string => `to watch its keys: ${formatCommand(context, 'watch', [], { prefix })}`;
+  const notice = await explainFolder(context, key, options, advise);
+  const found = notice === null ? null : await context.driver.kv.get(key, options).catch(() => null);
+  if (notice !== null && found?.kv === null) await context.emit?.({ lines: [notice], json: null, raw: '', notice });
+}
 
 function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
   const [key, prefix] = [args.values.get('key'), args.flags.prefix];

@@ -18,7 +18,7 @@ import { requireTransactionalStore } from './transactional-store.ts';
 /** Maximum length of a value in a preview, in UTF-16 units. A longer value is cut. */
 const MAX_VALUE_UNITS = 64;
 
-function shorten(value: string): string {
+export function shorten(value: string): string {
   const text = formatStoredValue(value);
   return text.length <= MAX_VALUE_UNITS ? text : `${text.slice(0, MAX_VALUE_UNITS).toWellFormed()}...`;
 }

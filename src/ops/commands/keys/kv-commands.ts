@@ -20,8 +20,10 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
+import { formatCommand } from './change/advice.ts';
 import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
+import { explainFolder, withAdvice } from './folder.ts';
 import { previewKeyChange } from './key-preview.ts';
 import { LEASE_COMMAND } from './lease-command.ts';
 import { ELECTION_CLAIM_COMMAND, LOCK_COMMAND, LOCKS_COMMAND } from './lock-commands.ts';
@@ -129,7 +131,11 @@ const get = defineCommand({
     const { kv, revision } = await context.driver.kv.get(key, readOptions(context, args));
     if (kv === null) {
       const json = { key, value: null, createRevision: 0, modRevision: 0, version: 0 };
-      return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no such key at rev ${revision}  ${elapsedSince(started)}` };
+      const trailer = `no such key at rev ${revision}  ${elapsedSince(started)}`;
+      const list = (prefix: string): string =>
+        `to list its keys: ${formatCommand(context, 'range', [], { prefix, rev: args.flags.rev })}`;
+      const advice = await explainFolder(context, key, readOptions(context, args), list);
+      return withAdvice(context, { lines: ['(nil)'], raw: '', json, exit: 3, trailer }, advice);
     }
     const trailer = `${historyOf(kv)}  ${elapsedSince(started)}`;
     return {

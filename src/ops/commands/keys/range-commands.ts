@@ -28,7 +28,7 @@ export const RANGE_COMMAND = defineCommand({
     { name: 'end', kind: 'key', summary: 'the end of the range, exclusive (default: none)', required: false },
   ],
   flags: {
-    prefix: flag.key('only keys that begin with this'),
+    prefix: flag.prefix('only keys that begin with this'),
     limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
     reverse: flag.switch('from the last to the first'),
     keysOnly: flag.switch('without values'),

@@ -1,6 +1,6 @@
 /** The `revert` command: brings keys back to a revision, or takes back the last change of a shell or console. */
 
-import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
@@ -18,8 +18,8 @@ import {
   revertsOf,
   startRun,
 } from './change/executor.ts';
-import { countKeys, type Plan } from './change/plan.ts';
-import { type LastChange, planLastRevert, planRevertTo, planWrites } from './change/revert-plan.ts';
+import { countKeys } from './change/plan.ts';
+import { planKeyRevert, planLastRevert, planRevertTo, type Revert } from './change/revert-plan.ts';
 import type { KeySelection } from './change/selection.ts';
 import {
   describeKept,
@@ -34,22 +34,30 @@ import {
   REVERT_PHRASES,
   revertEffectOf,
 } from './change/wording.ts';
-import { prefixFromGlobPattern } from './key-pattern.ts';
 import { describeVersion } from './key-preview.ts';
+import { checkNames, missingRevisionError, unknownKeyError } from './revert-refusals.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
+const TO = flag.integer('the revision to return to; for one key, the default is the one before its last change', 1);
+
+/** People try a time, such as `2m`. */
+function parseRevision(text: string, label: string, previous: number | null): number | null {
+  if (/^\d+$/.test(text)) return TO.parse(text, label, previous);
+  throw new UsageError(`${label} takes a revision, not "${text}"`, {
+    next: 'to see the recent changes with their revisions and times, leave out --to: revert --prefix P',
+  });
+}
+
 const FLAGS = {
-  prefix: { ...flag.list('all keys that begin with this; may be repeated', 'key'), kind: 'key' as const },
+  prefix: { ...flag.list('all keys that begin with this; may be repeated', 'key'), kind: 'key' as const, selectsKeys: true },
   all: flag.switch('all keys of the store'),
-  to: flag.integer('the revision to return to; for one key, the default is the one before its last change', 1),
+  to: { ...TO, parse: parseRevision },
   until: flag.integer('leave keys that were changed after this revision as they are', 1),
   noLease: flag.switch('restore a key whose lease has expired, without a lease'),
   dryRun: flag.switch('only list what would happen to each key'),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
-
-type Revert = LastChange | { readonly plan: Plan; readonly scope: readonly KeySelection[]; readonly to: number };
 
 export const REVERT_COMMAND = defineCommand({
   name: 'revert',
@@ -69,6 +77,7 @@ export const REVERT_COMMAND = defineCommand({
   argvExamples: ['revert user:42', 'revert --prefix session: --to 1200 --dry-run'],
   effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
   review: async (context, args) => {
+    if (hasOwnPreview(context)) return null;
     const revert = await readRevert(context, args);
     const count = countKeys(revert.plan.changes);
     return {
@@ -78,52 +87,58 @@ export const REVERT_COMMAND = defineCommand({
       run: () => runRevert(context, args, revert),
     };
   },
-  run: async (context, args) => runRevert(context, args, await readRevert(context, args)),
+  run: async (context, args) => {
+    const revert = await readRevert(context, args);
+    if (args.flags.dryRun || !hasOwnPreview(context)) return runRevert(context, args, revert);
+    return { lines: [], json: null, exit: 0, toRevert: { revert, dropsLeases: args.flags.noLease, notes: revert.warnings } };
+  },
 });
+
+/** The console shows a revert as it shows its undo key. In the debugger, which has no journal, commands run as requests. */
+const hasOwnPreview = (context: CommandContext): boolean => context.console !== undefined && context.journal !== undefined;
+
+/** `warnings` are about names that select nothing. */
+type CheckedRevert = Revert & { readonly warnings: readonly string[] };
 
 function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly KeySelection[] {
   const scope = [...rest.map((name) => ({ name, isPrefix: false })), ...prefix.map((name) => ({ name, isPrefix: true }))];
   // A script with an empty variable would revert every key.
   if (scope.some(({ name }) => name === ''))
     throw new UsageError('a key or prefix is empty', { next: 'for all keys, write --all' });
-  if (all && scope.length > 0) throw new UsageError('--all cannot be combined with a key or a prefix');
-  if (until !== null && (to === null || until <= to)) throw new UsageError('--until needs --to with an earlier revision');
+  if (all && scope.length > 0)
+    throw new UsageError('--all cannot be combined with a key or a prefix', {
+      next: 'leave --all out to revert these keys only',
+    });
+  if (until !== null && (to === null || until <= to))
+    throw new UsageError('--until needs --to with an earlier revision', { next: 'write --to EARLIER --until LATER' });
   return all ? [{ name: '', isPrefix: true }] : scope;
 }
 
-async function readRevert(context: CommandContext, args: Args): Promise<Revert> {
+async function readRevert(context: CommandContext, args: Args): Promise<CheckedRevert> {
   const [kv, options, scope] = [requireTransactionalStore(context), callOptions(context, args), scopeOf(args)];
   const { to, until, noLease: dropsLeases } = args.flags;
   const [first] = scope;
   if (first === undefined) {
-    const next = 'write revert KEY, or revert --prefix P --to REVISION';
+    const next = 'write revert KEY, or for the recent changes of a folder, revert --prefix P';
     if (to !== null || context.journal === undefined) throw new UsageError('revert needs a key or a prefix', { next });
     const last = await planLastRevert(kv, context.journal, dropsLeases, options);
     if (last === null) throw new UsageError('there is no change from this shell or console to take back', { next });
-    return last;
+    return { ...last, warnings: [] };
   }
-  if (to !== null) return { plan: await planRevertTo(kv, { selections: scope, to, until, dropsLeases }, options), scope, to };
-  if (first.isPrefix || scope.length > 1)
-    throw new UsageError('several keys need --to REVISION', {
-      next: 'history KEY shows the revision of a change or deletion; subtract 1 to take it back',
-    });
-  const [newest] = (await kv.history(first.name, { limit: 1 }, options)).versions;
-  if (newest === undefined) {
-    const prefix = prefixFromGlobPattern(first.name);
-    const next = prefix
-      ? `write revert --prefix ${quoteWordIfNeeded(prefix)} --to REVISION`
-      : 'check the name, or add --to REVISION';
-    throw new UsageError(`the recent history has no change to ${quoteConsoleShellWord(first.name)}`, { next });
+  const typed = { context, options, scope, flags: { until, 'no-lease': dropsLeases, 'dry-run': args.flags.dryRun } };
+  if (to !== null) {
+    const plan = await planRevertTo(kv, { selections: scope, to, until, dropsLeases }, options);
+    return { plan, scope, to, until, warnings: await checkNames(typed, to, plan.revision) };
   }
-  const { revision, type } = newest;
-  const before = revision === 1 ? null : (await kv.get(first.name, { ...options, revision: revision - 1 })).kv;
-  const write = { key: first.name, revision, expected: type === 'put' ? revision : 0, before };
-  return { plan: await planWrites(kv, [write], dropsLeases, options), scope, to: revision - 1 };
+  if (first.isPrefix || scope.length > 1) throw await missingRevisionError(typed);
+  const revert = await planKeyRevert(kv, first.name, dropsLeases, options);
+  if (revert === null) throw await unknownKeyError(typed, first.name);
+  return { ...revert, warnings: [] };
 }
 
 const LEASE_HINT = 'With --no-lease, a key whose lease has expired comes back without one.';
 
-async function describeRevert(context: CommandContext, revert: Revert): Promise<readonly string[]> {
+async function describeRevert(context: CommandContext, revert: CheckedRevert): Promise<readonly string[]> {
   const { plan } = revert;
   const [only, second] = revertsOf(plan.changes);
   const value = only?.before && second === undefined ? [`It will hold ${describeVersion(only.before)}.`] : [];
@@ -133,6 +148,7 @@ async function describeRevert(context: CommandContext, revert: Revert): Promise<
       ? [...describePassed(revert.passed), `The last change was: ${revert.entry.label}`]
       : [`Back to revision ${revert.to}:`]),
     ...(effects.length === 0 ? ['No key differs.'] : effects).map((line) => `  ${line}`),
+    ...revert.warnings,
     ...(hasExpiredLeases(plan) ? [LEASE_HINT] : []),
     ...('scope' in revert ? await warnOfLoss(context, plan.changes, revert.scope) : []),
   ];
@@ -154,7 +170,7 @@ function resultOf(run: Run, lines: readonly string[], more: object = {}): Comman
   return { lines, json, exit: isComplete ? 0 : EXIT_CODES[stop?.type ?? 'conflict'] };
 }
 
-async function runRevert(context: CommandContext, args: Args, revert: Revert): Promise<CommandResult> {
+async function runRevert(context: CommandContext, args: Args, revert: CheckedRevert): Promise<CommandResult> {
   const [{ plan }, options] = [revert, callOptions(context, args)];
   if (args.flags.dryRun) {
     const changes = revertsOf(plan.changes).map((write) => ({ key: write.key, action: revertEffectOf(write) }));
@@ -170,6 +186,7 @@ async function runRevert(context: CommandContext, args: Args, revert: Revert): P
     `${describeProgress(outcome)}${isAsBefore ? ` ${explainNoRevert(plan, entry)}` : ''}`,
     ...describeRevertDeletions(outcome),
     ...describeRemarks(outcome),
+    ...revert.warnings,
     ...(await adviseNext(context, args, revert, outcome)),
   ];
   return { ...resultOf(outcome, lines), ...journalUpdateOf(outcome, entry) };

@@ -6,9 +6,9 @@ import type {
   KeyHistoryWithOptionalOrigins,
   KeyVersionWithOptionalOrigin,
   KvClient,
-  PutOrDeleteEvent,
   ReadOptions,
 } from '../../../client/kv-client.ts';
+import { untilSilent } from '../../cluster/until-silent.ts';
 
 /** Maximum number of key versions in one response. Each version costs a request to etcd. */
 const MAX_VERSIONS = 20;
@@ -105,20 +105,3 @@ const putOf = (kv: NonNullable<Awaited<ReturnType<KvClient['get']>>['kv']>): Key
   kv,
   origin: null,
 });
-
-/** Yields the events of an etcd watch until none has arrived for `silenceMs` milliseconds: all old events were then sent. */
-async function* untilSilent(events: AsyncIterable<PutOrDeleteEvent>, silenceMs: number): AsyncGenerator<PutOrDeleteEvent> {
-  const iterator = events[Symbol.asyncIterator]();
-  for (;;) {
-    let timer: NodeJS.Timeout | undefined;
-    const silence = new Promise<null>((resolve) => {
-      timer = setTimeout(() => resolve(null), silenceMs);
-    });
-    const next = iterator.next();
-    // After the silence, the caller ends the watch, so its pending next event may reject. That error is ignored.
-    next.catch(() => {});
-    const result = await Promise.race([next, silence]).finally(() => clearTimeout(timer));
-    if (result === null || result.done === true) return;
-    yield result.value;
-  }
-}

@@ -170,10 +170,35 @@ it('names the lease of a copy, and can leave it out', async () => {
 it('applies the revert that the prompt has shown, and not a newer plan', async () => {
   const { kv, session, stored } = await inKeys();
   await kv.delete('a/1');
-  expect(await session.press(':', 'revert --all --to 3', 'enter')).toContain('1 key comes back: a/1');
+  expect(await session.press(':', 'revert --all --to 3', 'enter')).toMatch(/UNDO back to revision 3(.|\n)*a\/1 {2}comes back/);
   await kv.put('b', 'theirs');
   await session.press('y');
   expect(await stored()).toEqual({ ...START, b: 'theirs' });
+});
+
+it('shows and confirms :revert exactly like U', async () => {
+  const screens = [];
+  for (const keys of [['U'], [':', 'revert', 'enter']]) {
+    const { session, stored } = await inKeys();
+    await session.press('k', 'x', 'enter');
+    const screen = await session.press(...keys);
+    screens.push(screen.slice(screen.indexOf('UNDO')));
+    expect(await stored()).toEqual({ b: 'three' });
+    await session.press('enter');
+    expect(await stored()).toEqual(START);
+  }
+  expect(screens[0]).toContain('2 keys come back');
+  expect(screens[1]).toBe(screens[0]);
+});
+
+it('cancels a typed revert with Esc, and undoes one that was applied', async () => {
+  const { session, stored } = await inKeys();
+  await session.press(':', 'revert a/ --prefix --to 1', 'enter', 'escape');
+  expect(await stored()).toEqual(START);
+  expect(await session.press(':', 'revert a/ --prefix --to 1', 'enter', 'enter')).toContain('U undoes it');
+  expect(await stored()).toEqual({ 'a/1': 'one', b: 'three' });
+  await session.press('U', 'enter');
+  expect(await stored()).toEqual(START);
 });
 
 it('warns of a delete that the history cannot hold, and exports its keys first', async () => {

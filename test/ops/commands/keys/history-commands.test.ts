@@ -88,6 +88,7 @@ describe('get and range --rev', () => {
   it('ask for that revision', async () => {
     const asked: unknown[] = [];
     const base = fakeCluster();
+    await base.kv.put('k', 'v');
     const context = clusterWith({
       get: async (key, options) => {
         asked.push(options?.revision);

@@ -93,8 +93,7 @@ it.each([
   ['revert', 'no change'],
   ['revert --to 1', 'needs a key'],
   ['revert --prefix "" --to 1', '--all'],
-  ['revert --prefix a/', '--to REVISION'],
-  ['revert a/*', '--prefix a/'],
+  ['revert --prefix a/ --to 2m', 'leave out --to'],
   ['revert a/1 --to 9', 'the newest is 2'],
   ['revert a/1 --to 2 --until 1', 'earlier revision'],
 ])('refuses %s', async (line, text) => {
@@ -105,9 +104,4 @@ it('names the keys that it has deleted', async () => {
   const { type } = await openShell();
   expect((await type('revert a/2')).text).toContain('1 key is deleted, because it did not exist then: a/2');
   expect((await type('revert a/2')).text).toBe('Reverted "a/2".');
-});
-
-it('says that --to takes the revision before a change', async () => {
-  const { type } = await openShell();
-  expect((await type('revert --prefix a/')).text).toContain('subtract 1');
 });

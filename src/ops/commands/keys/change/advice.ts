@@ -14,7 +14,10 @@ import { NOT_IN_HISTORY } from './wording.ts';
 /** For a plan that stopped: an error, a condition that did not hold, and an unknown outcome. */
 export const EXIT_CODES = { failed: 1, conflict: 3, unknown: 4 } as const;
 
-type TypedFlags = Readonly<Record<string, readonly string[] | string | number | boolean | null>>;
+export type TypedFlags = Readonly<Record<string, readonly string[] | string | number | boolean | null>>;
+
+/** A value that begins with a dash could be read as a flag. The shell's quotes prevent that, but a Unix shell removes them. */
+const formatFlagValue = (flag: string, quoted: string): string => `--${flag}${/^'?-/.test(quoted) ? '=' : ' '}${quoted}`;
 
 export function formatCommand(
   { clusterFlags }: CommandContext,
@@ -27,7 +30,7 @@ export function formatCommand(
     [values]
       .flat()
       .filter((value) => value !== null && value !== false)
-      .map((value) => (value === true ? `--${flag}` : `--${flag} ${quote(String(value))}`)),
+      .map((value) => (value === true ? `--${flag}` : formatFlagValue(flag, quote(String(value))))),
   );
   if (clusterFlags === undefined) return [name, ...keys.map(quote), ...given].join(' ');
   const [words, options] = [keys.map(quote), [...given, ...clusterFlags.map(quote)]];
@@ -59,7 +62,7 @@ export async function warnOfLoss(
   const problem = await findRevertProblem(context.driver, changes);
   if (problem === null) return [];
   const [prefix, { dir }] = [commonPrefixOf(scope.map(({ name }) => name)), context.driver.status()];
-  const line = `export keys.ndjson${prefix === '' ? '' : ` --prefix ${quoteForPosixShell(prefix)}`}`;
+  const line = `export keys.ndjson${prefix === '' ? '' : ` ${formatFlagValue('prefix', quoteForPosixShell(prefix))}`}`;
   if (context.clusterFlags !== undefined) return [problem, `To keep a copy, first run: ${formatCommand(context, line, [], {})}`];
   if (dir !== null) return [problem, `To keep a copy, first run: ${cliCommandForCluster(dir, line)}`];
   return [problem, `To keep a copy, first run this with the flags that select the cluster: raftkv-tui ${line}`];

@@ -72,6 +72,46 @@ async function planEntry(kv: KvClient, entry: JournalEntry, dropsLeases: boolean
   return { ...(await planWrites(kv, withOldVersions, dropsLeases, options)), hasLostKeys };
 }
 
+/** A revert of named keys. */
+export interface RevertToRevision {
+  readonly plan: Plan;
+  readonly scope: readonly KeySelection[];
+  readonly to: number;
+  /** As it was typed; null for the newest revision. */
+  readonly until: number | null;
+}
+
+export type Revert = LastChange | RevertToRevision;
+
+/** Plans to take back the last change of one key. Null if the history has none. */
+export async function planKeyRevert(
+  kv: KvClient,
+  key: string,
+  dropsLeases: boolean,
+  options: CallOptions,
+): Promise<RevertToRevision | null> {
+  const [newest] = (await kv.history(key, { limit: 1 }, options)).versions;
+  if (newest === undefined) return null;
+  const { revision, type } = newest;
+  const before = revision === 1 ? null : (await kv.get(key, { ...options, revision: revision - 1 })).kv;
+  const plan = await planWrites(kv, [{ key, revision, expected: type === 'put' ? revision : 0, before }], dropsLeases, options);
+  return { plan, scope: [{ name: key, isPrefix: false }], to: revision - 1, until: null };
+}
+
+/** Plans the same revert from the present keys. */
+export async function planAgain(
+  kv: KvClient,
+  revert: RevertToRevision,
+  dropsLeases: boolean,
+  options: CallOptions,
+): Promise<Plan> {
+  const { scope: selections, to, until } = revert;
+  if (to > 0) return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
+  // Revision 0 cannot be read. Only the revert of a key that revision 1 has created goes back there.
+  const writes = selections.map(({ name }) => ({ key: name, revision: 1, expected: 1, before: null }));
+  return planWrites(kv, writes, dropsLeases, options);
+}
+
 export interface RevertRequest {
   readonly selections: readonly KeySelection[];
   readonly to: number;

@@ -31,7 +31,7 @@ export function revertEffectOf({ before, expected }: PastWrite): RevertEffect {
   return expected === 0 ? 'restore' : 'replace';
 }
 
-function listSome(names: readonly string[]): string {
+export function listSome(names: readonly string[]): string {
   const more = names.length > NAMED_ITEMS ? ` and ${formatWithCommas(names.length - NAMED_ITEMS)} more` : '';
   return names.slice(0, NAMED_ITEMS).map(quoteWordIfNeeded).join(', ') + more;
 }
