@@ -25,7 +25,7 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
     ['a time to live is set with the value, and without --ttl the key stays', 'put KEY VALUE --ttl 30s'],
   ],
   [/^p?ttl$/, ['to see the lease of a key', 'get KEY'], ['to see its time left', 'lease ttl ID']],
-  [/^exists$/, ['it takes one key; to read several', "txn 'get a' 'get b'"]],
+  [/^exists$/, ['exists takes one key; to read several', "txn 'get a' 'get b'"]],
   [/^(info|ping|health|leader|whoami|cluster)$/, ['to see every node and the leader', 'status']],
   [/^(count|dbsize|size|len|wc)$/, ['to count the keys', 'range --count']],
   [/^mget$/, ['a transaction reads several keys at one revision', "txn 'get a' 'get b'"]],

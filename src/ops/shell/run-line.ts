@@ -139,7 +139,7 @@ function unavailableError(
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
   if (spec !== null && wall !== undefined && readOnlyReason !== undefined)
-    return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`, { next: OTHER_COMMANDS });
+    return new UsageError(`${spec.name} needs the live cluster. ${readOnlyReason}`);
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   if (spec?.name === 'undo')

@@ -85,6 +85,7 @@ it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', asyn
   const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnlyReason: 'a past moment' });
   expect((await runShellLine(line, context)).lines).toEqual([
     `(error) ${line.split(' ')[0]} needs the live cluster. a past moment`,
+    `  see help ${line.split(' ')[0]}`,
   ]);
 });
 

@@ -14,10 +14,11 @@ it.each([
 ])('%s asks whom it names', async (line, readFrom) => {
   const asked: (ReadOptions | undefined)[] = [];
   const cluster = fakeCluster();
+  await cluster.kv.put('k', 'v');
   const kv = {
     get: async (_key: string, options?: ReadOptions) => {
       asked.push(options);
-      return { kv: null, revision: asRevision(1) };
+      return cluster.kv.get('k');
     },
     range: async (_query: object, options?: ReadOptions) => {
       asked.push(options);
