@@ -7,7 +7,7 @@ import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
 import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
 
-interface World {
+export interface World {
   readonly kv: ClusterClient;
   readonly connect: (options?: Partial<ClientOptions>) => ClusterClient;
   readonly machine: ClientMachine;
@@ -25,12 +25,16 @@ const REGIONS = [0, 1, 2];
 export const valueFor = (transferMs: number): string => 'x'.repeat(transferMs * BYTES_PER_MS);
 export const lastIndexOf = ({ replica }: SimNode): number => replica?.coreStatus().lastIndex ?? 0;
 
-/** Runs `test` in virtual time, on three nodes with round trips of 20 ms. The client's own links are fast. */
-export async function onLinks(bytesPerMs: number | null, test: (world: World) => Promise<void>): Promise<void> {
+/** Runs `test` in virtual time, by default on three nodes with round trips of 20 ms. The client's own links are fast. */
+export async function onLinks(
+  bytesPerMs: number | null,
+  test: (world: World) => Promise<void>,
+  { nodes = 3, roundTripMs = 20 } = {},
+): Promise<void> {
   const random = createSeededRandom(1);
-  const distances = { roundTripMs: 20, oneWayMs: REGIONS.map(() => REGIONS.map(() => 10)), regions: REGIONS, bytesPerMs };
+  const distances = { roundTripMs, oneWayMs: REGIONS.map(() => REGIONS.map(() => roundTripMs / 2)), regions: REGIONS, bytesPerMs };
   const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
-  const cluster = new SimCluster({ random, ...timing, nodes: 3, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const cluster = new SimCluster({ random, ...timing, nodes, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
   const machine = new ClientMachine(cluster, 'client', random.fork('client'));
   const errors: string[] = [];
   const noteError = (error: unknown): never => {

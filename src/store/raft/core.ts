@@ -206,9 +206,9 @@ export class RaftCore {
       return;
     }
     const { hardState, oldestHandedAt } = durability;
-    if (input.type === 'no-room') durability.refuse(input.seq);
+    if (input.type === 'no-room') durability.refuse(input.seq, now);
     else {
-      durability.confirm(input.seq);
+      durability.confirm(input.seq, now);
       emptyDisk.onPersisted();
     }
     // A new term or vote has reached the disk. The election timeout starts again, since the other voters must write theirs too.

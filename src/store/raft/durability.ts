@@ -9,14 +9,15 @@
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, asMillis, type LogIndex, logIndexBefore, type Millis } from '../../base/brand.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { RaftPersistBatch } from './messages.ts';
 import type { HardState } from './stored-state.ts';
 
 interface PendingWrite {
   readonly seq: number;
   readonly handedAt: Millis;
-  /** The time from which the disk counts as stuck if this batch is not confirmed. */
-  readonly dueAt: Millis;
+  /** How long the disk may take for this batch once the earlier ones are written; null for an empty batch. */
+  readonly allowedMs: number | null;
   readonly bytes: number;
   readonly hardState: HardState | null;
   /** Once this batch is written, the log on disk equals the log in memory up to this index. A truncation lowers it. */
@@ -27,6 +28,11 @@ const NEVER = asMillis(Number.POSITIVE_INFINITY);
 /** A batch gets `stallMs` once more for each such amount that must be written with or before it, up to `MAX_STALL_PERIODS`. */
 const BYTES_PER_STALL_PERIOD = 512 * 1_024;
 const MAX_STALL_PERIODS = 10;
+/**
+ * Followers can commit without the leader's disk, so nothing else limits what waits in memory for it. Beyond this backlog, a
+ * completed write does not give the next one more time.
+ */
+const MAX_BACKLOG_BYTES = 4 * LIMITS.uncommittedBytes;
 
 export class Durability {
   readonly #stallMs: number;
@@ -36,6 +42,7 @@ export class Durability {
   #handedState: HardState;
   #handedIndex: LogIndex;
   #pendingBytes = 0;
+  #completedAt = Number.NEGATIVE_INFINITY;
   #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
@@ -68,9 +75,14 @@ export class Durability {
     return this.#handedState;
   }
 
-  /** Time from which the disk counts as stuck if its oldest unconfirmed write is not confirmed; Infinity if there is none. */
+  /**
+   * Time from which the disk counts as stuck if it completes no further write; Infinity if none is pending. A disk that completes
+   * writes is alive, so the time that a batch has waited for earlier ones does not count.
+   */
   get stalledFrom(): Millis {
-    return this.#pendingWrites.find(({ dueAt }) => dueAt !== NEVER)?.dueAt ?? NEVER;
+    for (const { allowedMs, handedAt } of this.#pendingWrites)
+      if (allowedMs !== null) return asMillis(Math.max(handedAt, this.#completedAt) + allowedMs);
+    return NEVER;
   }
 
   /** When the batch that is confirmed next was handed out; null if there is none. */
@@ -101,15 +113,16 @@ export class Durability {
     const bytes = batch?.entries.reduce((sum, { data }) => sum + data.length, 0) ?? 0;
     this.#pendingBytes += bytes;
     const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD));
-    const dueAt = batch === null ? NEVER : asMillis(now + periods * this.#stallMs);
-    this.#pendingWrites.push({ seq, handedAt: now, dueAt, bytes, hardState, through: lastIndex });
+    const allowedMs = batch === null ? null : periods * this.#stallMs;
+    this.#pendingWrites.push({ seq, handedAt: now, allowedMs, bytes, hardState, through: lastIndex });
   }
 
   /** Notes that Ready number `seq` is durable on disk. */
-  confirm(seq: number): void {
+  confirm(seq: number, now: Millis): void {
     const oldest = this.#pendingWrites.shift();
     assert(oldest !== undefined && oldest.seq === seq, 'Readys are confirmed one by one, in order', () => [oldest?.seq, seq]);
     this.#pendingBytes -= oldest.bytes;
+    if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES) this.#completedAt = now;
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;
@@ -120,10 +133,10 @@ export class Durability {
    * Notes that the disk is full: the term and the vote of Ready number `seq` are on disk, but not its entries. Entries that were
    * handed out later will not fit either.
    */
-  refuse(seq: number): void {
+  refuse(seq: number, now: Millis): void {
     const oldest = this.#pendingWrites[0];
     if (oldest !== undefined) oldest.through = asLogIndex(0);
-    this.confirm(seq);
+    this.confirm(seq, now);
     this.#lacksRoom = true;
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;

@@ -189,7 +189,12 @@ export class RaftState {
 
   /** Whether the disk is stuck: a write has taken so long that this node cannot keep promises such as votes in time. */
   get storageStalled(): boolean {
-    return this.now >= this.durability.stalledFrom;
+    return this.now >= this.stalledFrom;
+  }
+
+  /** The time from which the disk counts as stuck. An only voter waits for its disk, since no other node could take over. */
+  get stalledFrom(): Millis {
+    return this.isAlone ? asMillis(Number.POSITIVE_INFINITY) : this.durability.stalledFrom;
   }
 
   /**
@@ -199,7 +204,7 @@ export class RaftState {
   get electionDeadline(): Millis {
     const { term, votedFor } = this.durability.hardState;
     const isWriting = term !== this.#term || votedFor !== this.#votedFor;
-    return isWriting ? asMillis(Math.max(this.timer.deadline, this.durability.stalledFrom)) : this.timer.deadline;
+    return isWriting ? asMillis(Math.max(this.timer.deadline, this.stalledFrom)) : this.timer.deadline;
   }
 
   /**

@@ -5,13 +5,14 @@
  * The replica calls `persist` for each Ready. One that writes nothing waits for the newest unfinished write, if there is any.
  * When the log store calls back, the persister sends the waiting messages and confirms each Ready through `onPersisted`.
  */
-import type { Millis } from '../../base/brand.ts';
+import { asMillis, type Millis } from '../../base/brand.ts';
 import type { RaftReady } from '../raft/messages.ts';
 import type { FullDiskHandler } from './full-disk-handler.ts';
-import type { RaftLogStore, RaftTransport } from './ports.ts';
+import type { RaftLogStore, RaftTransport, ReplicaClock } from './ports.ts';
 import type { Snapshotter } from './snapshotter.ts';
 
 export interface PersisterOptions {
+  readonly clock: Pick<ReplicaClock, 'now'>;
   readonly logStore: Pick<RaftLogStore, 'append'>;
   readonly transport: RaftTransport;
   readonly fullDisk: Pick<FullDiskHandler, 'onNoRoom' | 'onStored'>;
@@ -32,6 +33,7 @@ interface PendingBatch {
 export class Persister {
   readonly #options: PersisterOptions;
   readonly #batches: PendingBatch[] = [];
+  #completedAt = Number.NEGATIVE_INFINITY;
   #stopped = false;
 
   constructor(options: PersisterOptions) {
@@ -42,9 +44,10 @@ export class Persister {
     return this.#batches.length;
   }
 
-  /** When the oldest unfinished write began; null if there is none. */
+  /** When the disk began with the oldest unfinished write; null if there is none. */
   get waitingSince(): Millis | null {
-    return this.#batches[0]?.startedAt ?? null;
+    const [oldest] = this.#batches;
+    return oldest === undefined ? null : asMillis(Math.max(oldest.startedAt, this.#completedAt));
   }
 
   /** Stops sending the messages that wait for the disk. Batches that are being written are still completed. */
@@ -67,7 +70,8 @@ export class Persister {
 
   /** Called when the log store has written a batch of entries. It calls back in the order of the batches. */
   #onWritten(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
-    const { fullDisk, onFatal } = this.#options;
+    const { clock, fullDisk, onFatal } = this.#options;
+    this.#completedAt = clock.now();
     if (lacksRoom) for (const batch of this.#batches) batch.dropsMessages = true;
     const { readys, dropsMessages } = this.#batches.shift() ?? { readys: [], dropsMessages: true };
     if (error !== null) onFatal(error);

@@ -128,6 +128,7 @@ export class Replica {
     this.states.begin(recovered.snapshot?.snapshot.time ?? null);
     this.fullDisk = new FullDiskHandler({ clock, electionMs: options.electionMs, logStore, status: this.#status, accept });
     this.#persister = new Persister({
+      clock,
       logStore,
       transport,
       fullDisk: this.fullDisk,

@@ -327,7 +327,7 @@ describe('leader election (Raft §5.2)', () => {
     one.wait(0);
     expect(one.status.role).toBe('candidate');
     one.persist();
-    expect([one.status.role, one.core.deadline]).toEqual(['leader', one.now + 1_000]);
+    expect([one.status.role, one.core.deadline]).toEqual(['leader', Number.POSITIVE_INFINITY]);
     while (one.unsynced.length > 0) one.persist();
     expect(one.core.deadline).toBe(Number.POSITIVE_INFINITY);
   });

@@ -23,7 +23,7 @@ describe('durability', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(5), at(5));
     expect([durability.handedIndex, durability.durableIndex]).toEqual([5, 0]);
-    durability.confirm(1);
+    durability.confirm(1, now);
     expect(durability.durableIndex).toBe(5);
   });
 
@@ -34,11 +34,11 @@ describe('durability', () => {
     durability.handOut(2, now, batchTo(5), at(5));
     durability.truncate(at(5));
     durability.handOut(3, now, batchTo(6), at(6));
-    durability.confirm(1);
+    durability.confirm(1, now);
     expect(durability.durableIndex).toBe(4);
-    durability.confirm(2);
+    durability.confirm(2, now);
     expect(durability.durableIndex).toBe(4);
-    durability.confirm(3);
+    durability.confirm(3, now);
     expect(durability.durableIndex).toBe(6);
   });
 
@@ -46,15 +46,15 @@ describe('durability', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(1), at(1));
     durability.handOut(2, now, batchTo(2), at(2));
-    expect(() => durability.confirm(2)).toThrow(InvariantViolation);
+    expect(() => durability.confirm(2, now)).toThrow(InvariantViolation);
   });
 
   it('counts no entry as durable after one that did not fit, until they are written again', () => {
     const durability = new Durability(START, at(0), 1_000);
     durability.handOut(1, now, batchTo(3), at(3));
     durability.handOut(2, now, null, at(3));
-    durability.refuse(1);
-    durability.confirm(2);
+    durability.refuse(1, now);
+    durability.confirm(2, now);
     expect([durability.durableIndex, durability.handedIndex, durability.holdsBack, durability.lacksRoom]).toEqual([
       0,
       0,
@@ -63,7 +63,7 @@ describe('durability', () => {
     ]);
     durability.tryAgain();
     durability.handOut(3, now, batchTo(3), at(3));
-    durability.confirm(3);
+    durability.confirm(3, now);
     expect([durability.durableIndex, durability.lacksRoom, durability.holdsBack]).toEqual([3, false, false]);
   });
 
@@ -73,9 +73,9 @@ describe('durability', () => {
     expect(durability.hasPendingWrites).toBe(false);
     durability.handOut(2, now, batchTo(1), at(1));
     durability.handOut(3, now, null, at(1));
-    durability.confirm(2);
+    durability.confirm(2, now);
     expect(durability.hasPendingWrites).toBe(true);
-    durability.confirm(3);
+    durability.confirm(3, now);
     expect(durability.hasPendingWrites).toBe(false);
   });
 
@@ -86,9 +86,28 @@ describe('durability', () => {
     durability.handOut(3, asMillis(500), null, at(1));
     durability.handOut(4, asMillis(900), batchTo(2), at(2));
     expect(durability.stalledFrom).toBe(1_010);
-    durability.confirm(2);
-    durability.confirm(3);
+    durability.confirm(2, now);
+    durability.confirm(3, now);
     expect(durability.stalledFrom).toBe(1_900);
+  });
+
+  it('does not count the time that a write has waited for earlier ones', () => {
+    const durability = new Durability(START, at(0), 1_000);
+    durability.handOut(1, asMillis(0), batchTo(1), at(1));
+    durability.handOut(2, asMillis(10), batchTo(2), at(2));
+    durability.confirm(1, asMillis(600));
+    expect(durability.stalledFrom).toBe(1_600);
+  });
+
+  it('counts that time while the backlog is too large to keep in memory', () => {
+    const durability = new Durability(START, at(0), 1_000);
+    const data = 'x'.repeat(1_024 * 1_024);
+    for (let seq = 1; seq <= 100; seq += 1) {
+      const batch = batchTo(seq);
+      durability.handOut(seq, now, { ...batch, entries: batch.entries.map((entry) => ({ ...entry, data })) }, at(seq));
+    }
+    for (let seq = 1; seq <= 20; seq += 1) durability.confirm(seq, asMillis(seq * 400));
+    expect(durability.stalledFrom).toBe(10_000);
   });
 
   // The bug: a burst of large values on slow disks made one leader after another step down.
@@ -103,7 +122,7 @@ describe('durability', () => {
     durability.handOut(3, asMillis(0), large(3, 9_000_000), at(3));
     const deadlines = [1, 2, 3].map((seq) => {
       const { stalledFrom } = durability;
-      durability.confirm(seq);
+      durability.confirm(seq, now);
       return stalledFrom;
     });
     expect(deadlines).toEqual([2_000, 4_000, 10_000]);

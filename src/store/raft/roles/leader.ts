@@ -94,8 +94,7 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    const { durability } = this.#state;
-    const own = Math.min(durability.stalledFrom, this.#reads.deadline, this.#transfer.deadline);
+    const own = Math.min(this.#state.stalledFrom, this.#reads.deadline, this.#transfer.deadline);
     const hasPeers = this.#followers.byId.size > 0;
     return asMillis(
       hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, this.#pacer.deadline, this.#reads.pollDeadline) : own,

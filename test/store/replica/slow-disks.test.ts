@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { onLinks } from '../../support/narrow-links.ts';
+
+it.each([1, 3])('keeps its leader under steady writes while each disk operation takes 300 ms, with %i nodes', (nodes) =>
+  onLinks(
+    null,
+    async ({ kv, cluster, errors, leader, pause }) => {
+      const { elections } = cluster;
+      for (const { disk } of cluster.voters) disk.slow([300, 300]);
+      const puts: Promise<unknown>[] = [];
+      let longestWaitMs = 0;
+      for (let count = 0; count < 50; count += 1) {
+        puts.push(kv.put(`k${count}`, 'v').catch(() => {}));
+        await pause(100);
+        longestWaitMs = Math.max(longestWaitMs, leader.replica?.waits().diskMs ?? 0);
+      }
+      await Promise.all(puts);
+      expect([cluster.elections, errors]).toEqual([elections, []]);
+      expect(longestWaitMs, 'the status reports the wait for one write').toBeLessThan(1_000);
+    },
+    { nodes },
+  ),
+);
+
+it('lets an only voter serve reads while its disk hangs, and finish the write afterwards', () =>
+  onLinks(
+    null,
+    async ({ kv, cluster, errors, leader, pause }) => {
+      const { elections } = cluster;
+      leader.disk.hang(true);
+      const put = kv.put('k', 'v', { deadlineMs: 20_000 });
+      await pause(3_000);
+      expect((await kv.get('k')).kv).toBeNull();
+      leader.disk.hang(false);
+      await put;
+      expect([cluster.elections, errors]).toEqual([elections, []]);
+    },
+    { nodes: 1 },
+  ));
