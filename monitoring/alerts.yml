@@ -66,7 +66,7 @@ groups:
       - alert: RaftkvRequestsFail
         expr: >-
           sum by (job, instance) (rate(raftkv_request_errors_total{kind=~"NO_QUORUM|UNKNOWN_OUTCOME|OVERLOADED|STORAGE_FULL|INTERNAL"}[5m]))
-          / sum by (job, instance) (rate(raftkv_request_duration_seconds_count[5m])) > 0.05
+          / sum by (job, instance) (rate(raftkv_request_duration_seconds_count[5m]) or rate(raftkv_request_errors_total{method="shed"}[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Over 5 % of the requests to {{ $labels.instance }} fail."}

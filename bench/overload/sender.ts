@@ -5,7 +5,8 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import { createConnection, type Socket } from 'node:net';
-import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS } from '../../src/store/net/rpc/wire-errors.ts';
+import { OVERLOADS } from '../../src/base/overloads.ts';
+import { buildRpcErrorResponse } from '../../src/store/net/rpc/wire-errors.ts';
 
 export type Answer = 'accepted' | 'refused with a hint' | 'refused' | 'failed';
 
@@ -22,7 +23,7 @@ const PONG = Buffer.from([0x8a, 0x80, 0, 0, 0, 0]);
 const SHORT = 125;
 const RESULT = Buffer.from(',"result"');
 const REFUSAL = Buffer.from(
-  JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS })).slice(HEAD.length + 1),
+  JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data)).slice(HEAD.length + 1),
 );
 
 /** Answers are told with the id that `send` gave. */

@@ -3,6 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { expect, it } from 'vitest';
+import { OVERLOADS } from '../../src/base/overloads.ts';
 import { LESSONS } from '../../src/lab/lesson/lessons.ts';
 import { SCENARIO_CONDITION_HELP } from '../../src/lab/scenario/condition.ts';
 import { SCENARIO_VERBS } from '../../src/lab/scenario/statement.ts';
@@ -41,6 +42,17 @@ const conditionTable = (): string =>
     SCENARIO_CONDITION_HELP.map(([form, meaning]) => [code(form), meaning]),
   );
 
+const overloadTable = (): string =>
+  table(
+    ['cause', 'when', '`retryAfterMs`', 'what helps'],
+    Object.entries(OVERLOADS).map(([cause, { data, remedy, when }]) => [
+      code(cause),
+      when,
+      String(data.retryAfterMs ?? 'none'),
+      remedy,
+    ]),
+  );
+
 type Part = readonly [page: string, name: string, generate: () => string];
 
 const screensOf = (page: string): readonly Part[] =>
@@ -60,6 +72,7 @@ const PARTS: readonly Part[] = [
   ['reference/client-api.md', 'calls', clientSections],
   ['guides/lessons.md', 'lessons', lessonTable],
   ['reference/limits.md', 'limits', limitSections],
+  ['reference/limits.md', 'overloads', overloadTable],
   ['reference/node-json.md', 'settings', settingsTable],
   ['reference/protocol.md', 'methods', () => renderProtocolMarkdown().trimEnd()],
   ['reference/scenarios.md', 'verbs', verbTable],

@@ -32,7 +32,12 @@ export async function onLinks(
   { nodes = 3, roundTripMs = 20 } = {},
 ): Promise<void> {
   const random = createSeededRandom(1);
-  const distances = { roundTripMs, oneWayMs: REGIONS.map(() => REGIONS.map(() => roundTripMs / 2)), regions: REGIONS, bytesPerMs };
+  const distances = {
+    roundTripMs,
+    oneWayMs: REGIONS.map(() => REGIONS.map(() => roundTripMs / 2)),
+    regions: REGIONS,
+    bytesPerMs,
+  };
   const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
   const cluster = new SimCluster({ random, ...timing, nodes, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
   const machine = new ClientMachine(cluster, 'client', random.fork('client'));

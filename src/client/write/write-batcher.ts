@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { beforeFramesAreSent } from '../../store/net/rpc/frame-writer.ts';
-import { OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from '../../store/net/rpc/wire-errors.ts';
+import { rpcErrorFromResponse } from '../../store/net/rpc/wire-errors.ts';
 import type { BatchedMethod } from '../../store/wire/batch-methods.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { NodeConnection } from '../connection.ts';
@@ -122,7 +122,7 @@ export class WriteBatcher {
 
 /** A leader whose links are full asks for a longer pause than one whose queue is. */
 function isCongestion(error: unknown): boolean {
-  return error instanceof RpcError && (error.data.retryAfterMs ?? 0) > OVERLOADED_RETRY_AFTER_MS;
+  return error instanceof RpcError && (error.data.retryAfterMs ?? 0) > LIMITS.overloadedRetryMs;
 }
 
 function toBatchItem({ method, params: { forward: _forward, deadlineMs: _deadlineMs, ...params } }: WaitingWrite): object {

@@ -43,6 +43,7 @@ const FINDING_KINDS = [
   'uncompared',
   'slow-disk',
   'busy-node',
+  'overloaded',
   'poor-link',
   'leader-flaps',
   'lag',

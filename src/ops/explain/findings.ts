@@ -19,6 +19,7 @@ import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
 import { addAddresses, findLostNames } from './diagnosis/names.ts';
 import { addStartProblems } from './diagnosis/next-start.ts';
+import { findOverloads } from './diagnosis/overloads.ts';
 import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findPoorLinks } from './diagnosis/poor-links.ts';
@@ -76,6 +77,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),
+    ...findOverloads(status),
     ...findClientFaults(status),
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),

@@ -1,6 +1,7 @@
 /** Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log and to the status. */
 import type { Clock } from '../../base/clock.ts';
-import { RpcError } from '../../base/errors.ts';
+import type { RpcError } from '../../base/errors.ts';
+import { OverloadCounter } from '../../base/overload-counter.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LimitUsage } from '../replica/status.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
@@ -11,9 +12,6 @@ export type LimitSize = Pick<LimitUsage, 'limit' | 'source'>;
 export const LIMIT_SETTINGS = { connections: 'maxConnections', watches: 'maxWatches' } as const;
 
 const SINGULAR = { connections: 'connection', watches: 'watch' };
-
-/** The status reports a refusal for this long, so that `doctor` also finds a limit that is reached in bursts. */
-const RECENT_MS = 60_000;
 
 /** Names a limit and what sets it: `its limit of 500 connections (maxConnections in node.json)`. */
 export function describeLimit(name: LimitName, { limit, source }: LimitSize): string {
@@ -30,13 +28,18 @@ export class ClientLimit {
   readonly #size: LimitSize;
   readonly #log: NetworkLogger;
   readonly #node: string;
-  readonly #clock: Clock;
-  #refused = 0;
-  #refusedAt = Number.NEGATIVE_INFINITY;
+  readonly overloads: OverloadCounter;
   used = 0;
 
-  constructor(name: LimitName, size: LimitSize, clock: Clock, log: NetworkLogger = () => {}, node = 'the node') {
-    this.#clock = clock;
+  constructor(
+    name: LimitName,
+    size: LimitSize,
+    clock: Clock,
+    log: NetworkLogger = () => {},
+    node = 'the node',
+    overloads = new OverloadCounter(clock),
+  ) {
+    this.overloads = overloads;
     this.#name = name;
     this.#size = size;
     this.#log = log;
@@ -54,14 +57,12 @@ export class ClientLimit {
   /** Records a refusal, and returns the error for the caller. */
   refuse(): RpcError {
     const detail = `${this.#node} has reached ${describeLimit(this.#name, this.#size)}`;
-    this.#refused += 1;
-    this.#refusedAt = this.#clock.now();
     this.#log('warn', `${detail}: new ${this.#name} are refused`);
-    return new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
+    return this.overloads.error(this.#name, detail);
   }
 
   status(): LimitUsage {
-    const hasRefusedLately = this.#clock.now() - this.#refusedAt < RECENT_MS;
-    return { used: this.used, ...this.#size, refused: this.#refused, hasRefusedLately };
+    const { refused, refusedLately } = this.overloads.countsOf(this.#name);
+    return { used: this.used, ...this.#size, refused, hasRefusedLately: refusedLately > 0 };
   }
 }

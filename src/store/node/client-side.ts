@@ -36,7 +36,7 @@ export class ClientSide {
   readonly #clients: ClientTable;
   readonly #forwarder: Forwarder;
   /** The parts that both protocols share. */
-  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder'> & {
+  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder' | 'overloads'> & {
     readonly admin: ReplicaService;
     readonly watches: WatchRegistry;
   };
@@ -65,6 +65,7 @@ export class ClientSide {
       pace: new ReadPacer(clock, () => this.#peerSide.replica.machine.isBusy).run,
       watches,
       forwarder: this.#forwarder,
+      overloads: context.overloads,
     };
     this.#api = { self: context.id, clusterId: config.clusterId, service, admin: service, ...shared };
     this.handlers = this.#createHandlers();
@@ -192,6 +193,7 @@ export class ClientSide {
         fate: (from, to) => opened.faults.links.fate(from, to),
         currentLeader: () => this.#peerSide.replica.coreStatus().leader,
         log: wireLog,
+        overloads: this.#context.overloads,
       },
       host,
     );

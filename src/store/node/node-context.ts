@@ -1,4 +1,5 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { OverloadCounter } from '../../base/overload-counter.ts';
 import type { NetworkLogger } from '../net/rpc/rpc-handler.ts';
 import type { MemberStatus, NodeCheck } from '../replica/status.ts';
 import { NodeCredentials } from './config/credentials.ts';
@@ -53,6 +54,7 @@ export interface NodeContext {
   readonly process: ProcessMonitor;
   readonly health: HealthMonitor | undefined;
   readonly limits: ClientLimits;
+  readonly overloads: OverloadCounter;
   readonly trace: TracePublisher;
   readonly metrics: LazyMetrics;
 }
@@ -69,6 +71,7 @@ export function createNodeContext(
   const credentials = new NodeCredentials(loaded, log, host.clock);
   const monitor = host.monitorProcess(loaded.config, log);
   const stalledMs = (): number => monitor.stalledMs ?? 0;
+  const overloads = new OverloadCounter(host.clock);
   return {
     ...given,
     id,
@@ -76,7 +79,8 @@ export function createNodeContext(
     credentials,
     process: monitor,
     health: host.monitorHealth?.({ dataDir: loaded.dataDir, neededFiles: opened.neededFiles, stalledMs, log }),
-    limits: createClientLimits(loaded.config, monitor.resources, wireLog, host.clock),
+    limits: createClientLimits(loaded.config, monitor.resources, wireLog, host.clock, overloads),
+    overloads,
     trace: new TracePublisher(id, host.traceClock),
     metrics: new LazyMetrics(readStatus),
   };

@@ -82,7 +82,7 @@ export class NodeParts {
     const { clock } = host;
     this.readFaultPlan();
     await this.#peerSide.guard.start();
-    const admission = new CallAdmission(DEFAULT_ADMISSION_LIMITS, clock);
+    const admission = new CallAdmission(DEFAULT_ADMISSION_LIMITS, clock, this.#context.overloads);
     const pages = createNodeHttpStatusPages({
       version: host.version,
       status: this.#readStatus,
@@ -192,11 +192,11 @@ export class NodeParts {
   }
 
   #createStatusReader(parts: ReplicaServiceOptions): () => MemberStatus {
-    const { loaded, health, limits } = this.#context;
+    const { loaded, health, limits, overloads } = this.#context;
     const settings = clusterSettingsOf(loaded.config);
     return () => ({
       ...collectMemberStatus(parts),
-      ...defined({ life: this.#peerSide.guard.life.savedId }),
+      ...defined({ life: this.#peerSide.guard.life.savedId, overloads: overloads.status() }),
       ...health?.report(),
       settings,
       connections: limits.connections.limit.status(),

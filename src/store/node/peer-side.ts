@@ -283,6 +283,7 @@ export class PeerSide {
           : frequentSnapshotPolicy(config.snapshotEntries),
       ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
       refusesGrowth: (dataBytes) => this.growth.refuses(dataBytes),
+      overloads: this.#context.overloads,
       transport: this.#transport,
       tracer: trace.tracer,
       incarnation: Number.parseInt(randomHex(INCARNATION_BYTES), 16),

@@ -2,6 +2,7 @@ import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Ter
 import { defined } from '../../base/defined.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { OVERLOADS } from '../../base/overloads.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../fault/plan.ts';
 import type { KvCommand } from '../kv/commands.ts';
@@ -149,7 +150,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
         if (outcome.ok) resolve(outcome);
-        else if (outcome.detail !== undefined)
+        else if (outcome.detail !== undefined || outcome.retryAfterMs !== undefined)
           reject(new RpcError(outcome.error, defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs })));
         else reject(this.#refusal(outcome.error));
       };
@@ -364,7 +365,7 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       });
     }
     if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
-    return kind === 'OVERLOADED' ? new RpcError(kind, { retryAfterMs: LIMITS.overloadedRetryMs }) : new RpcError(kind);
+    return kind === 'OVERLOADED' ? new RpcError(kind, OVERLOADS.queue.data) : new RpcError(kind);
   }
 
   #whyNoLeader(disk: string, isLeaderless: boolean): string | null {

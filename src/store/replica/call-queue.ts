@@ -12,6 +12,8 @@ import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type Millis, type WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { OverloadCounter } from '../../base/overload-counter.ts';
+import type { OverloadCause } from '../../base/overloads.ts';
 import { encodeBatch, fitsInBatch, splitBatch } from '../kv/batch-text.ts';
 import { hasBinaryKeys } from '../kv/binary-key-text.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
@@ -20,25 +22,20 @@ import type { RaftCore } from '../raft/core.ts';
 import { BATCH_FEATURE, explainMemberBlockingFeatures } from '../raft/members/features.ts';
 import { FairOrder } from './fair-order.ts';
 import type { ReplicaOptions, ReplicaQueueLimits } from './options.ts';
-import { includesWrite, type PendingReplies, type QueuedLinearizableRead, type QueuedProposal } from './pending-replies.ts';
+import {
+  type CallFailure,
+  includesWrite,
+  type PendingReplies,
+  type QueuedLinearizableRead,
+  type QueuedProposal,
+} from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
 import { WriteAdmission } from './write-admission.ts';
 
 /** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
 const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 
-const CANNOT_COMMIT_IN_TIME =
-  'The leader cannot replicate this write in time, because earlier writes fill its links to the other nodes. Write less at once, or allow a longer deadline.';
-
-const CORE_REFUSALS = {
-  'not-leader': { error: 'NOT_LEADER' },
-  'backlog-full': { error: 'OVERLOADED' },
-  transferring: {
-    error: 'OVERLOADED',
-    detail: 'The leader is handing its leadership to another node. Try again in a moment.',
-    retryAfterMs: LIMITS.overloadedRetryMs,
-  },
-} as const;
+const CORE_OVERLOADS = { 'backlog-full': 'uncommitted', transferring: 'transfer' } as const;
 
 /** After a restart, much of the log may be unapplied. Only writes near its end still have callers. */
 const MAX_INHERITED_WRITES = 10_000;
@@ -54,6 +51,7 @@ export class CallQueue {
   readonly #applied: AppliedState;
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
+  readonly #overloads: OverloadCounter;
   /** The writes that have passed their checks and will form the next entry. It is empty between two turns. */
   #entry: QueuedProposal[] = [];
   #entryUnits = 0;
@@ -74,13 +72,18 @@ export class CallQueue {
     core: RaftCore,
     pendingReplies: PendingReplies,
     applied: AppliedState,
-    { clock, queueLimits = LIMITS }: Pick<ReplicaOptions, 'clock' | 'queueLimits'>,
+    {
+      clock,
+      queueLimits = LIMITS,
+      overloads = new OverloadCounter(clock),
+    }: Pick<ReplicaOptions, 'clock' | 'queueLimits' | 'overloads'>,
   ) {
     this.#core = core;
     this.#pendingReplies = pendingReplies;
     this.#applied = applied;
     this.#clock = clock;
     this.#limits = queueLimits;
+    this.#overloads = overloads;
   }
 
   /** A batch whose first write has found room is admitted whole, since it needs only one log entry. */
@@ -91,6 +94,11 @@ export class CallQueue {
 
   get refusesRead(): boolean {
     return this.reads.length + this.#pendingReplies.reads >= this.#limits.readQueue;
+  }
+
+  /** Counts a refused call, and returns its outcome. */
+  refuse(cause: OverloadCause): CallFailure {
+    return { ok: false, error: 'OVERLOADED', ...this.#overloads.refuse(cause) };
   }
 
   /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
@@ -208,7 +216,11 @@ export class CallQueue {
       this.#fairOrder?.appended(first.client, data.length);
       // The writes of one call have the same deadline.
       this.#pendingReplies.addProposal(result.at, first.deadline, writes);
-    } else for (const { done } of writes) done({ ok: false, ...CORE_REFUSALS[result.reason] });
+      return;
+    }
+    const { reason } = result;
+    for (const { done } of writes)
+      done(reason === 'not-leader' ? { ok: false, error: 'NOT_LEADER' } : this.refuse(CORE_OVERLOADS[reason]));
   }
 
   /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
@@ -232,9 +244,8 @@ export class CallQueue {
     if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits)) return true;
     const mayOvertake = call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
     if (mayOvertake && !admission.isTooLate(now, deadline, units, 0) && admission.takeFromReserve(data.length)) return true;
-    if (isTooLate || now >= appendBy)
-      done({ ok: false, error: 'OVERLOADED', detail: CANNOT_COMMIT_IN_TIME, retryAfterMs: LIMITS.congestedRetryMs });
-    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done({ ok: false, error: 'OVERLOADED' });
+    if (isTooLate || now >= appendBy) done(this.refuse('links'));
+    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done(this.refuse('uncommitted'));
     else {
       this.proposals.push(call);
       this.#heldUnits += data.length;
@@ -256,7 +267,7 @@ export class CallQueue {
       this.#pendingReplies.hasAppended(session, sequence, term);
     if (!isLeader) done({ ok: false, error: 'NOT_LEADER' });
     else if (after.every(isInLog)) return true;
-    else done({ ok: false, error: 'OVERLOADED', detail: 'An earlier write that this one must follow has not arrived.' });
+    else done(this.refuse('order'));
     return false;
   }
 

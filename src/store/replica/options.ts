@@ -1,6 +1,7 @@
 /** The options of a replica: its identity, the state recovered from its disk, and its ports. */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { OverloadCounter } from '../../base/overload-counter.ts';
 import type { SessionRequestId } from '../kv/commands.ts';
 import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/session-table.ts';
@@ -33,6 +34,8 @@ export interface ReplicaOptions extends CoreOptions {
   readonly queueLimits?: ReplicaQueueLimits;
   /** Whether to refuse writes that would enlarge a store of `dataBytes`. They are not logged. Default: never. */
   readonly refusesGrowth?: (dataBytes: number) => boolean;
+  /** Counts the calls that are refused with OVERLOADED. Default: a new counter. */
+  readonly overloads?: OverloadCounter;
   readonly transport: RaftTransport;
   readonly tracer?: MessageObserver | undefined;
   /** Called with the value of `knownFeatures` for the next start, whenever it changes. */

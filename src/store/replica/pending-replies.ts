@@ -6,11 +6,18 @@ import type { LinearizableReadMode, ReadIndexTicket } from '../raft/messages.ts'
 import type { LogEntryId } from '../raft/stored-state.ts';
 import type { ProposalAdmissionTraits } from './options.ts';
 
+export interface CallFailure {
+  readonly ok: false;
+  readonly error: ErrorKind;
+  /** The cause and the next step, if the error kind alone does not give them. */
+  readonly detail?: string;
+  readonly retryAfterMs?: number;
+}
+
 export type ProposalOutcome =
   | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId; readonly isRetry?: true }
-  /** The write failed. `detail` has the cause and the next step, if the error kind alone does not give them. */
-  | { readonly ok: false; readonly error: ErrorKind; readonly detail?: string; readonly retryAfterMs?: number };
-export type LinearizableReadOutcome = { readonly ok: true } | { readonly ok: false; readonly error: ErrorKind };
+  | CallFailure;
+export type LinearizableReadOutcome = { readonly ok: true } | CallFailure;
 
 type WaitingWrite = Pick<QueuedProposal, 'done' | 'request'>;
 

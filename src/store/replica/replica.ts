@@ -38,7 +38,7 @@ import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
 import { findNotServing, type NotServing } from './not-serving.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions, WriteOrigin } from './options.ts';
-import { type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
+import { type CallFailure, type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
 import { Persister } from './persister.ts';
 import type { CancelFunction } from './ports.ts';
 import { Snapshotter } from './snapshotter.ts';
@@ -326,7 +326,7 @@ export class Replica {
     if (refusal !== null) {
       const lacksRoom = refusal === 'OVERLOADED' || refusal === 'STORAGE_FULL';
       if (lacksRoom && this.#calls.answerRetry({ deadline, done, request })) this.#armExpiry();
-      else done({ ok: false, error: refusal });
+      else done(this.#refuse(refusal));
       return;
     }
     const now = this.#options.clock.now();
@@ -357,7 +357,7 @@ export class Replica {
   read(deadline: Millis, done: (outcome: LinearizableReadOutcome) => void, path: LinearizableReadMode = 'leader'): void {
     const refusal = this.#findRefusal({ isQueueFull: this.#calls.refusesRead });
     if (refusal !== null) {
-      done({ ok: false, error: refusal });
+      done(this.#refuse(refusal));
       return;
     }
     this.#calls.reads.push({ path, deadline, done });
@@ -495,6 +495,10 @@ export class Replica {
 
   #findRefusal({ isQueueFull }: { readonly isQueueFull: boolean }): ErrorKind | null {
     return this.notServing?.error ?? (isQueueFull ? 'OVERLOADED' : null);
+  }
+
+  #refuse(error: ErrorKind): CallFailure {
+    return error === 'OVERLOADED' ? this.#calls.refuse('queue') : { ok: false, error };
   }
 
   /**

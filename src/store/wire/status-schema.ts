@@ -333,6 +333,10 @@ const configFields = () => ({
     .optional()
     .describe('The connections of clients and admins on both ports, their limit, and the number refused.'),
   watches: limitUsage().optional().describe('The same for watches.'),
+  overloads: z
+    .record(shortTextSchema, z.object({ refused: nonNegativeIntSchema, refusedLately: nonNegativeIntSchema }))
+    .optional()
+    .describe('The refusals with OVERLOADED by cause, since the start and within the last minute. Absent if there were none.'),
   etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
   settings: clusterSettingsSchema().optional().describe('The settings in node.json that all members should share.'),
 });

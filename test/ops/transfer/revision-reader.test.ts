@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
+import { OverloadCounter } from '../../../src/base/overload-counter.ts';
 import { dispatch } from '../../../src/client/call.ts';
 import { createViewHandlers } from '../../../src/store/net/api/view-api.ts';
 import { parseRpcParams } from '../../../src/store/wire/check.ts';
@@ -11,7 +12,12 @@ import { changingStore } from '../../support/changing-store.ts';
 function storeWithViews(historyChanges: number, losesConnection = false) {
   const { cluster, machine, write } = changingStore(historyChanges, () => {});
   for (let i = 0; i < 2_500; i += 1) write(`k${i}`, 'old');
-  const handlers = createViewHandlers(asNodeId('n1'), { read: async () => {}, store: () => machine }, (_, answer) => answer());
+  const handlers = createViewHandlers(
+    asNodeId('n1'),
+    { read: async () => {}, store: () => machine },
+    (_, answer) => answer(),
+    new OverloadCounter({ now: () => 0 }),
+  );
   const listeners: (() => void)[] = [];
   const connection = { isOpen: true, bufferedBytes: 0, whenClosed: (listener: () => void) => void listeners.push(listener) };
   const kv = cluster.kv.wrap((call) =>

@@ -75,7 +75,7 @@ describe('while a large entry crosses a narrow link', () => {
 });
 
 it('keeps narrow links busy under three times their load, and refuses most of the rest', () =>
-  onLinks(BYTES_PER_MS, async ({ kv, leader, pause }) => {
+  onLinks(BYTES_PER_MS, async ({ kv, errors, leader, pause }) => {
     const puts: Promise<string>[] = [];
     for (let count = 0; count < 150; count += 1) {
       puts.push(
@@ -93,6 +93,8 @@ it('keeps narrow links busy under three times their load, and refuses most of th
     // At the end, the idle leader admits retries whose time is nearly over.
     expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
     expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
+    const refused = errors.filter((kind) => kind === 'OVERLOADED').length;
+    expect(leader.parts?.status().overloads).toEqual({ links: { refused, refusedLately: refused } });
   }));
 
 describe('beside a client that fills the links and has a long deadline', () => {

@@ -1,4 +1,5 @@
 /** Finds nodes that have reached their limit of connections or watches, or are near it. */
+import { OVERLOADS } from '../../../base/overloads.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -7,7 +8,6 @@ import { isLocal, onMachines } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 const NEAR_SHARE = 0.9;
-const USE_FEWER = { connections: 'close unused clients, and let each program share one', watches: 'end unused watches' };
 
 export function findClientLimits(cluster: ClusterStatus): readonly Finding[] {
   return cluster.nodes
@@ -42,7 +42,7 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
       ...(isLocal(cluster)
         ? [byHand(raise[source]), runCommand('restart', id)]
         : [onMachines(cluster, [id], `${raise[source]}, then restart ${id}`)]),
-      { ...byHand(USE_FEWER[name]), when: 'if some are not needed' },
+      { ...byHand(OVERLOADS[name].remedy), when: 'if some are not needed' },
     ],
   };
 }

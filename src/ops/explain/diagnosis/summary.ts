@@ -17,6 +17,7 @@ const ADVICE: readonly FindingKind[] = [
   'uncompared',
   'slow-disk',
   'busy-node',
+  'overloaded',
   'poor-link',
   'leader-flaps',
   'fragmented',

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { KvCommandReply } from '../../kv/commands.ts';
 import type { KeyVersion } from '../../kv/history.ts';
 import type { StoredValue } from '../../kv/memory/value-bytes.ts';
@@ -66,6 +67,8 @@ export interface PublicHandlerOptions {
   readonly pollMs?: () => number;
   /** Default: a new registry. */
   readonly watches?: WatchRegistry;
+  /** Default: a new counter. */
+  readonly overloads?: OverloadCounter;
 }
 
 type Methods = {
@@ -96,7 +99,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
       const result = await (await etcdCalls).answerForwardedCall(options.service, params, { connection });
       return result.response.length > MAX_UNPACED_UNITS ? pace(connection, () => result) : result;
     },
-    ...createViewHandlers(options.self, options.service, pace),
+    ...createViewHandlers(options.self, options.service, pace, options.overloads ?? new OverloadCounter(options.clock)),
     ...nodeMethods(options, pace),
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
     'node.check': async () => {

@@ -4,8 +4,8 @@
  * their writers take turns, and they can still be refused with a definite outcome. All sizes are in UTF-16 units.
  */
 import type { Clock } from '../../../base/clock.ts';
-import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { RecentRate } from '../../../base/recent-rate.ts';
 import { FairOrder } from '../../replica/fair-order.ts';
 
@@ -18,8 +18,6 @@ const MAX_WINDOW_UNITS = LIMITS.inflightPerConnectionBytes / 2;
 const RESERVE_UNITS = 32 * 1_024;
 /** The rest of a write's time is left for the way to the leader, and for its replication. */
 const WAIT_SHARE = 1 / 3;
-const CANNOT_FORWARD_IN_TIME =
-  'This node cannot forward the write in time, because the leader has not answered earlier ones. Write less at once, or allow a longer deadline.';
 
 export interface ForwardedWrite {
   /** The writes of one writer keep their order, and share its turns. */
@@ -38,6 +36,7 @@ interface WaitingWrite extends ForwardedWrite {
 
 export class ForwardWindow {
   readonly #clock: Clock;
+  readonly #overloads: OverloadCounter;
   readonly #completed: RecentRate;
   /** The queue of each writer that has one. */
   readonly #waiting = new Map<object, Set<WaitingWrite>>();
@@ -49,7 +48,8 @@ export class ForwardWindow {
   #units = 0;
   #reservedUnits = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, overloads: OverloadCounter) {
+    this.#overloads = overloads;
     this.#clock = clock;
     this.#completed = new RecentRate(clock.now());
   }
@@ -145,7 +145,8 @@ export class ForwardWindow {
     let isBehind = false;
     for (const write of this.#waiting.get(refused.writer) ?? []) {
       isBehind ||= write === refused;
-      if (write === refused || (isBehind && write.followsOthers)) write.settle(refusal());
+      if (write === refused || (isBehind && write.followsOthers))
+        write.settle(Promise.reject(this.#overloads.error('forwarding')));
     }
   }
 
@@ -157,8 +158,4 @@ export class ForwardWindow {
   #count(writer: object, units: number): void {
     this.#unitsByWriter.set(writer, (this.#unitsByWriter.get(writer) ?? 0) + units);
   }
-}
-
-function refusal(): Promise<never> {
-  return Promise.reject(new RpcError('OVERLOADED', { detail: CANNOT_FORWARD_IN_TIME, retryAfterMs: LIMITS.congestedRetryMs }));
 }

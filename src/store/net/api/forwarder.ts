@@ -5,6 +5,7 @@ import { sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { RpcMethodParams } from '../../wire/methods.ts';
 import { connectRpcSocket, type DialHost, type WebSocketDialOptions } from '../connect.ts';
 import { FORWARDER_HEADER } from '../handshake-authenticator.ts';
@@ -28,6 +29,8 @@ export interface LeaderForwarderOptions {
   /** The leader that this node knows now. */
   readonly currentLeader: () => NodeId | null;
   readonly log: NetworkLogger;
+  /** Default: a new counter. */
+  readonly overloads?: OverloadCounter;
 }
 
 export interface LeaderAddress {
@@ -50,11 +53,13 @@ export class Forwarder {
   readonly #windows = new WeakMap<RpcSocket, ForwardWindow>();
   readonly #host: DialHost;
   readonly #leaderChange: LeaderChangeWatch;
+  readonly #overloads: OverloadCounter;
   #closed = false;
 
   constructor(options: LeaderForwarderOptions, host: DialHost) {
     this.#host = host;
     this.#options = options;
+    this.#overloads = options.overloads ?? new OverloadCounter(host.clock);
     this.#leaderChange = new LeaderChangeWatch(options.currentLeader, host.clock);
   }
 
@@ -118,7 +123,7 @@ export class Forwarder {
   }
 
   #windowOf(socket: RpcSocket): ForwardWindow {
-    const window = this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock);
+    const window = this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock, this.#overloads);
     this.#windows.set(socket, window);
     return window;
   }
@@ -133,7 +138,7 @@ export class Forwarder {
     };
     const opening = connectRpcSocket(
       { url: leader.url, node: leader.id, token, headers: { [FORWARDER_HEADER]: peerToken }, tls: tls ?? null, timeoutMs },
-      { handlers: new Map(), log, onClose: forget },
+      { handlers: new Map(), log, overloads: this.#overloads, onClose: forget },
       this.#host,
     );
     this.#sockets.set(leader.id, opening);

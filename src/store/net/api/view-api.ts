@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { resolveKeyRange } from '../../kv/range.ts';
 import type { RevisionView } from '../../kv/revision-view.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
@@ -19,7 +20,12 @@ type ViewHandlers = {
   ) => Promise<RpcMethodResult<M>>;
 };
 
-export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'read' | 'store'>, pace: PaceRead): ViewHandlers {
+export function createViewHandlers(
+  node: NodeId,
+  service: Pick<NodeKvService, 'read' | 'store'>,
+  pace: PaceRead,
+  overloads: OverloadCounter,
+): ViewHandlers {
   const views = new Map<Connection, RevisionView>();
   const close = (connection: Connection): void => {
     views.get(connection)?.[Symbol.dispose]();
@@ -51,10 +57,7 @@ export function createViewHandlers(node: NodeId, service: Pick<NodeKvService, 'r
     await confirm();
     close(connection);
     if (views.size >= LIMITS.views)
-      throw new RpcError('OVERLOADED', {
-        detail: `${node} is already serving ${views.size} backups or exports.`,
-        retryAfterMs: 500,
-      });
+      throw overloads.error('views', `${node} is already serving ${views.size} backups or exports.`);
     const store = service.store();
     const at = revision ?? store.revision;
     const query = { start: '', end: null, prefix: prefix ?? null, limit: 0, reverse: false, keysOnly: true, countOnly: true };

@@ -119,10 +119,7 @@ export class WatchRegistry {
     const next = this.#findStart(range, fromRevision, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (this.#limit.isReached) throw this.#limit.refuse();
-    if (mine.size >= LIMITS.watchesPerConnection)
-      throw new RpcError('OVERLOADED', {
-        detail: `a connection is limited to ${LIMITS.watchesPerConnection} watches: open another connection`,
-      });
+    if (mine.size >= LIMITS.watchesPerConnection) throw this.#limit.overloads.error('connection-watches');
     const id = params.watch ?? freeId(mine);
     if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
     const takesOneEvent = isOlderClient(connection, params);

@@ -271,7 +271,10 @@ export class EtcdConnection {
 
   /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after 5 s without progress. */
   admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
-    return this.#admit(bytes, run, () => Promise.reject(etcdError('tooManyRequests')));
+    return this.#admit(bytes, run, () => {
+      this.#admission.overloads.refuse('admission');
+      return Promise.reject(etcdError('tooManyRequests'));
+    });
   }
 
   /** For a message of a stream, whose refusal would end all its watches or leases. It waits without a limit. */

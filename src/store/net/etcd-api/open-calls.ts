@@ -1,3 +1,4 @@
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { pause, poll, setLongTimeout } from '../../../base/wait.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
@@ -16,6 +17,7 @@ export interface OpenCallOptions {
   /** The most streams and waiters for locks. A stream costs memory also without a watch. */
   readonly maxStreams: number;
   readonly log: NetworkLogger;
+  readonly overloads: OverloadCounter;
 }
 
 /** Holds calls back while the node starts or an election runs, and ends the long ones when the leader is lost or the node stops. */
@@ -79,6 +81,7 @@ export class OpenCalls {
     if (this.#open.size >= this.#options.maxStreams) {
       const detail = `the node has reached its limit of ${this.#options.maxStreams} streams (the sum of maxWatches and maxConnections)`;
       this.#options.log('warn', `${detail}: new streams are refused`);
+      this.#options.overloads.refuse('streams');
       throw ownError('exhausted', detail);
     }
     const ended = new AbortController();

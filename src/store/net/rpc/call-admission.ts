@@ -6,6 +6,7 @@
  */
 import { asMillis } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { ReplicaClock } from '../../replica/ports.ts';
 import { noteClientWork } from '../long-turn.ts';
 import { ConnectionQueue, type ConnectionQueueCallbacks } from './connection-queue.ts';
@@ -46,6 +47,8 @@ const MIN_TURN_FRAMES = 4;
 const ACCEPTING_TURN_FRAMES = 8;
 
 export class CallAdmission {
+  /** Counts the calls that the connections refuse when their queues tell them to. */
+  readonly overloads: OverloadCounter;
   readonly #bounds: CallAdmissionLimits;
   readonly #clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>;
   /** Client connections with frames that wait for admission, in the order in which they are served. */
@@ -69,7 +72,12 @@ export class CallAdmission {
   /** Milliseconds that were spent on refusing calls in this turn of the event loop. */
   #refusalMs = 0;
 
-  constructor(bounds: CallAdmissionLimits, clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>) {
+  constructor(
+    bounds: CallAdmissionLimits,
+    clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>,
+    overloads = new OverloadCounter(clock),
+  ) {
+    this.overloads = overloads;
     this.#bounds = bounds;
     this.#clock = clock;
     this.#turnFrames = bounds.turnFrames;

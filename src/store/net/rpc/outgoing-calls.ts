@@ -10,15 +10,16 @@ import { JSONRPCClient, type JSONRPCErrorResponse, type JSONRPCRequest, type JSO
 import type { Clock } from '../../../base/clock.ts';
 import type { ErrorData, ErrorKind } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
+import { OVERLOADS } from '../../../base/overloads.ts';
 import type { JsonRpcResponse } from '../../wire/guard.ts';
-import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS, rpcErrorFromResponse } from './wire-errors.ts';
+import { buildRpcErrorResponse, rpcErrorFromResponse } from './wire-errors.ts';
 
 export interface UnsentCallReason {
   readonly kind: ErrorKind;
   readonly data: ErrorData;
 }
 
-export const OVERLOADED: UnsentCallReason = { kind: 'OVERLOADED', data: { retryAfterMs: OVERLOADED_RETRY_AFTER_MS } };
 export const CLOSED: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The connection is closed; nothing was sent.' } };
 const NOT_RUN: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The node stopped before it ran the call.' } };
 const UNREAD: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'Earlier calls got no response; nothing was sent.' } };
@@ -29,6 +30,7 @@ export class OutgoingCalls {
   readonly #client = new JSONRPCClient((call: JSONRPCRequest) => this.#sendOrQueue(Number(call.id), JSON.stringify(call)));
   readonly #send: (call: string) => UnsentCallReason | null;
   readonly #clock: Clock;
+  readonly #overloads: OverloadCounter | undefined;
   /** Of all calls whose callers wait, by id. */
   readonly #deadlines = new Map<number, number>();
   /** The window. A call that has timed out stays in it until its response arrives. */
@@ -40,7 +42,8 @@ export class OutgoingCalls {
   #cancelTimer = (): void => {};
 
   /** `send` sends the text of a call. It returns null, or the reason why the call was not sent. */
-  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock) {
+  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock, overloads?: OverloadCounter) {
+    this.#overloads = overloads;
     this.#clock = clock;
     this.#send = send;
   }
@@ -62,6 +65,11 @@ export class OutgoingCalls {
       if (error !== undefined) throw rpcErrorFromResponse(error);
       return result;
     }) as Promise<unknown>;
+  }
+
+  /** Counts a call that is not sent because the connection is full, and returns the reason. */
+  refuse(): UnsentCallReason {
+    return { kind: 'OVERLOADED', data: this.#overloads?.refuse('unsent') ?? OVERLOADS.unsent.data };
   }
 
   /** Completes the call to which the received response belongs. A response to an unknown call is ignored. */
@@ -97,7 +105,7 @@ export class OutgoingCalls {
     for (const [id, { call, since }] of this.#queued) {
       if (this.#sent.size >= LIMITS.inflightPerConnection) return;
       this.#queued.delete(id);
-      if (since < oldest) this.#fail(id, OVERLOADED);
+      if (since < oldest) this.#fail(id, this.refuse());
       else this.#sendNow(id, call);
     }
   }

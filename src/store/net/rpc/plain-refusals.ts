@@ -3,8 +3,9 @@
  * as its id, and the method. Its refusal is a copy of that beginning, followed by an error that is always the same.
  */
 import { Buffer } from 'node:buffer';
+import { OVERLOADS } from '../../../base/overloads.ts';
 import { MAX_HEADER_BYTES, writeFrameHeader } from './frame-writer.ts';
-import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS } from './wire-errors.ts';
+import { buildRpcErrorResponse } from './wire-errors.ts';
 
 const BEFORE_ID = Buffer.from('{"jsonrpc":"2.0","id":');
 const AFTER_ID = Buffer.from(',"method":');
@@ -12,9 +13,7 @@ const AFTER_ID = Buffer.from(',"method":');
 const MAX_ID_DIGITS = 15;
 const ZERO = 0x30;
 const NINE = 0x39;
-const ERROR = Buffer.from(
-  `,"error":${JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }).error)}}`,
-);
+const ERROR = Buffer.from(`,"error":${JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data).error)}}`);
 
 export function isPlainCall(frame: Buffer): boolean {
   if (!hasAt(frame, 0, BEFORE_ID)) return false;

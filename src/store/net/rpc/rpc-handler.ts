@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import type { CallAdmission } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
@@ -46,6 +47,8 @@ export interface RpcSocketOptions {
   readonly limits?: Partial<RpcConnectionLimits>;
   /** Admission control shared by all client connections. Without it, only the connection's own limits apply. */
   readonly admission?: CallAdmission;
+  /** Counts the calls of this end that a full connection refuses. Only a node counts them. */
+  readonly overloads?: OverloadCounter;
   /** The least time between pings, which grows on a crowded node. */
   readonly pollMs?: (() => number) | undefined;
   readonly log: NetworkLogger;

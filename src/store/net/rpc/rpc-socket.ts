@@ -10,6 +10,7 @@ import { Buffer } from 'node:buffer';
 import type { NodeId } from '../../../base/brand.ts';
 import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { OVERLOADS } from '../../../base/overloads.ts';
 import { type JsonRpcId, parseRpcFrame } from '../../wire/guard.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import type { FrameSocket } from '../socket.ts';
@@ -18,11 +19,11 @@ import { connectionFeatures, findFrameSizeProblem } from './connection-features.
 import { FrameAdmission } from './frame-admission.ts';
 import { FrameWriter, flushQueuedWebSocketFrames } from './frame-writer.ts';
 import { LivenessMonitor } from './liveness-monitor.ts';
-import { CLOSED, OutgoingCalls, OVERLOADED, type UnsentCallReason } from './outgoing-calls.ts';
+import { CLOSED, OutgoingCalls, type UnsentCallReason } from './outgoing-calls.ts';
 import { encodeRefusals, isPlainCall } from './plain-refusals.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
-import { buildRpcErrorResponse, OVERLOADED_RETRY_AFTER_MS } from './wire-errors.ts';
+import { buildRpcErrorResponse } from './wire-errors.ts';
 
 const GOING_AWAY = 1001;
 /** The reason with which a stopping node states that it has answered every call that it ran. */
@@ -67,7 +68,7 @@ export class RpcSocket {
     this.link = options.link ?? null;
     this.#limits = { ...rpcLimitsForRole(role), ...options.limits };
     this.#writer = new FrameWriter(socket, clock);
-    this.#calls = new OutgoingCalls((call) => this.#sendCall(call), clock);
+    this.#calls = new OutgoingCalls((call) => this.#sendCall(call), clock, options.overloads);
     this.#dispatcher = new CallDispatcher({
       handlers,
       log,
@@ -81,7 +82,7 @@ export class RpcSocket {
     const bounds = { calls: this.#limits.inflightCalls, bytes: this.#limits.inflightBytes };
     this.#admission = new FrameAdmission(socket, bounds, admission, {
       serve: (frame) => this.#parse(frame, (calls) => this.#serve(calls, frame.length)),
-      refuse: (frame) => this.#parse(frame, (calls) => this.#dispatcher.refuse(calls, OVERLOADED.kind, OVERLOADED.data)),
+      refuse: (frame) => this.#parse(frame, (calls) => this.#refuseLateCalls(calls)),
       bulk: {
         accepts: (frame) => this.#writer.canSendEncoded && this.link?.isFaulty !== true && isPlainCall(frame),
         refuse: (frames) => this.#refusePlainCalls(frames),
@@ -149,7 +150,7 @@ export class RpcSocket {
     if (!this.isOpen) return Promise.reject(new RpcError(CLOSED.kind, CLOSED.data));
     // The buffer is checked before the call is serialized, so that retries of large calls cost nothing while it is full.
     if (this.#calls.size >= this.#limits.pendingRequests || this.bufferedBytes > this.#limits.sendBufferBytes)
-      return Promise.reject(new RpcError('OVERLOADED', { retryAfterMs: OVERLOADED_RETRY_AFTER_MS }));
+      return Promise.reject(new RpcError('OVERLOADED', this.#calls.refuse().data));
     return this.#calls.request(method, params, deadlineMs);
   }
 
@@ -249,8 +250,14 @@ export class RpcSocket {
     if (frame.refused !== undefined) this.#countBadFrame(false);
   }
 
+  #refuseLateCalls(frame: RpcCallFrame): void {
+    this.#options.admission?.overloads.refuse('admission', totalWeight(frame.calls));
+    this.#dispatcher.refuse(frame, 'OVERLOADED', OVERLOADS.admission.data);
+  }
+
   #refusePlainCalls(frames: readonly Buffer[]): void {
     if (!this.isOpen) return;
+    this.#options.admission?.overloads.refuse('admission', frames.length);
     if (this.bufferedBytes > this.#limits.sendBufferBytes) this.#abort(UNREAD);
     else this.#writer.sendEncoded(encodeRefusals(frames));
   }
@@ -278,7 +285,7 @@ export class RpcSocket {
     const isSmall = call.length * 3 <= LIMITS.assumedFrameBytes || this.role !== 'server';
     const detail = isSmall ? null : findFrameSizeProblem(this.#socket, Buffer.byteLength(call));
     if (detail !== null) return { kind: 'TOO_LARGE', data: { detail } };
-    return this.#send(call, true) ? null : OVERLOADED;
+    return this.#send(call, true) ? null : this.#calls.refuse();
   }
 
   #send(text: string, joins: boolean): boolean {

@@ -1,10 +1,8 @@
 /** Converts RpcErrors to JSON-RPC error responses and back. Nothing else about an error leaves the node. */
 
 import { type ErrorData, type ErrorKind, errorKindFromRpcCode, RPC_ERRORS, RpcError } from '../../../base/errors.ts';
-import { LIMITS } from '../../../base/limits.ts';
 import type { JsonRpcId, JsonRpcResponse } from '../../wire/guard.ts';
 
-export const OVERLOADED_RETRY_AFTER_MS = LIMITS.overloadedRetryMs;
 const TEXT_LENGTH = 512;
 
 export interface RpcErrorResponse {

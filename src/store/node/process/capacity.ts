@@ -1,5 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { ClientLimit, type LimitSize } from '../../net/client-limit.ts';
 import { ConnectionTable } from '../../net/connection-table.ts';
 import type { NetworkLogger } from '../../net/rpc/rpc-handler.ts';
@@ -58,7 +59,13 @@ export function countNodesHere({ listen, members }: NodeConfig): number {
   return listen.host === '127.0.0.1' ? members.filter(({ url }) => new URL(url).hostname === '127.0.0.1').length : 1;
 }
 
-export function createClientLimits(config: NodeConfig, resources: Resources, log: NetworkLogger, clock: Clock): ClientLimits {
+export function createClientLimits(
+  config: NodeConfig,
+  resources: Resources,
+  log: NetworkLogger,
+  clock: Clock,
+  overloads: OverloadCounter,
+): ClientLimits {
   const { files } = resources;
   const { connections, pendingPlaces, watches } = deriveCapacity(config, resources);
   if (config.maxConnections !== undefined && connections.source === 'files')
@@ -67,8 +74,12 @@ export function createClientLimits(config: NodeConfig, resources: Resources, log
       `maxConnections is ${config.maxConnections}, but ${files} open files (ulimit -n) allow only ${connections.limit}`,
     );
   return {
-    connections: new ConnectionTable(new ClientLimit('connections', connections, clock, log, config.id), pendingPlaces, log),
-    watches: new ClientLimit('watches', watches, clock, log, config.id),
+    connections: new ConnectionTable(
+      new ClientLimit('connections', connections, clock, log, config.id, overloads),
+      pendingPlaces,
+      log,
+    ),
+    watches: new ClientLimit('watches', watches, clock, log, config.id, overloads),
   };
 }
 

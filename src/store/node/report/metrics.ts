@@ -4,6 +4,7 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { RpcError } from '../../../base/errors.ts';
+import { OVERLOAD_CAUSES, OVERLOADS, type OverloadCause } from '../../../base/overloads.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
 import { isPeerSilent, type MemberStatus } from '../../replica/status.ts';
 
@@ -12,6 +13,9 @@ const SYNC_BUCKETS = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power
 
 /** For requests and round trips: 0.1 ms to 13 s. */
 const LATENCY_BUCKETS = Array.from({ length: 18 }, (_, power) => 0.0001 * 2 ** power);
+
+/** A call that is refused before its handler runs has no duration, and often is not even decoded. The alerts know this label. */
+const SHED_LABELS = { method: 'shed', kind: 'OVERLOADED' } as const;
 
 interface StatusGauge {
   readonly name: string;
@@ -180,6 +184,14 @@ export class NodeMetrics {
     labelNames: ['method', 'kind'],
     registers: [this.#registry],
   });
+  readonly #overloads = new Counter({
+    name: 'raftkv_overload_refusals_total',
+    help: 'Refusals with OVERLOADED, by their cause.',
+    labelNames: ['cause'],
+    registers: [this.#registry],
+  });
+  /** The refusals that the counters already include. */
+  readonly #countedRefusals = new Map<OverloadCause, number>();
   readonly #snapshotFailures = new Counter({
     name: 'raftkv_snapshot_failures_total',
     help: 'Snapshots that could not be written, read or received.',
@@ -243,6 +255,17 @@ export class NodeMetrics {
     for (const { peer, rttMs } of status.links) if (rttMs !== null) this.#roundTrips.set({ To: peer }, rttMs / 1_000);
     this.#followerLag.reset();
     for (const { id, matchIndex } of status.peers) this.#followerLag.set({ To: id }, Math.max(0, status.lastIndex - matchIndex));
+    this.#countRefusals(status);
     return this.#registry.metrics();
+  }
+
+  #countRefusals({ overloads }: MemberStatus): void {
+    for (const cause of OVERLOAD_CAUSES) {
+      const refused = overloads?.[cause]?.refused ?? 0;
+      const added = refused - (this.#countedRefusals.get(cause) ?? 0);
+      this.#countedRefusals.set(cause, refused);
+      this.#overloads.inc({ cause }, added);
+      if (OVERLOADS[cause].precedesHandlers) this.#requestErrors.inc(SHED_LABELS, added);
+    }
   }
 }

@@ -96,6 +96,11 @@ export interface MemberStatus {
   readonly connections?: LimitUsage | undefined;
   /** The same for watches. */
   readonly watches?: LimitUsage | undefined;
+  /** The refusals with OVERLOADED by cause, since the start and within the last minute. Absent if there were none. */
+  readonly overloads?: Readonly<Record<string, {
+    readonly refused: number;
+    readonly refusedLately: number;
+  }>> | undefined;
   /** Absent unless the node serves etcd's API. */
   readonly etcdApi?: EtcdApiStatus | undefined;
   /** The settings in node.json that all members should share. */

@@ -1,5 +1,6 @@
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { realClock, sleep } from '../../../../src/base/clock.ts';
+import { OverloadCounter } from '../../../../src/base/overload-counter.ts';
 import { ForwardWindow } from '../../../../src/store/net/api/forward-window.ts';
 
 const LARGE = 300_000;
@@ -12,7 +13,7 @@ let events: string[];
 beforeEach(() => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  window = new ForwardWindow(realClock);
+  window = new ForwardWindow(realClock, new OverloadCounter(realClock));
   events = [];
 });
 

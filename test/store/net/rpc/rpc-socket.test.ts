@@ -299,12 +299,14 @@ describe('overload', () => {
 
   it('refuses each call of a long run once and in order, also around one that must be parsed', async () => {
     const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
-    const node = await serve({}, {}, { admission: new CallAdmission(limits, systemClock) });
+    const admission = new CallAdmission(limits, systemClock);
+    const node = await serve({}, {}, { admission });
     const raw = await RawClient.upgraded(node.server.port);
     const ids = Array.from({ length: 1_000 }, (_, id) => (id === 300 ? -id : id));
     raw.write(Buffer.concat(ids.map((id) => frame({ payload: call(id) }))));
     await raw.until('"id":999,');
     expect([...raw.text.matchAll(/"id":(-?\d+)/g)].map(([, id]) => Number(id))).toEqual(ids);
+    expect(admission.overloads.countsOf('admission').refused).toBe(ids.length);
     raw.destroy();
   });
 

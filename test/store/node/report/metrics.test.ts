@@ -21,6 +21,8 @@ interface Case {
   readonly status?: Partial<MemberStatus>;
   /** What happens in each minute. */
   readonly work?: (metrics: NodeMetrics) => void;
+  /** The calls that admission control refuses in each minute. */
+  readonly shedCalls?: number;
   readonly isDown?: true;
 }
 
@@ -50,14 +52,27 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 };
 
+function serve(metrics: NodeMetrics, calls: number): void {
+  for (let count = 0; count < calls; count += 1) metrics.observeRequest('kv.put', 2);
+}
+
+/** Shed calls count as requests too, so the alert needs more than 5 in 100. */
+const SHED_CASES: readonly (readonly [string, Case])[] = [
+  ['RaftkvRequestsFail', { shedCalls: 50 }],
+  ['RaftkvRequestsFail', { shedCalls: 60, work: (metrics) => serve(metrics, 940) }],
+  ['', { shedCalls: 49, work: (metrics) => serve(metrics, 951) }],
+];
+
 const samplesOf = (page: string): ReadonlyMap<string, number> =>
   new Map([...page.matchAll(/^((?:etcd|raftkv)_\S+) (\S+)$/gm)].map(([, name = '', value]) => [name, Number(value)]));
 
 /** Twenty minutes of series, each continuing as it changed between two pages. */
-async function seriesOf({ isDown, status, work }: Case) {
-  const metrics = new NodeMetrics(() => fakeStatus('n1', status));
+async function seriesOf({ isDown, shedCalls = 0, status, work }: Case) {
+  const admission = { refused: 0, refusedLately: 0 };
+  const metrics = new NodeMetrics(() => fakeStatus('n1', { ...status, overloads: { admission } }));
   const before = samplesOf(await metrics.text());
   work?.(metrics);
+  admission.refused += shedCalls;
   const samples = isDown ? [] : [...samplesOf(await metrics.text())];
   const labelled = (name: string): string =>
     `${name.includes('{') ? `${name.slice(0, -1)},` : `${name}{`}job="raftkv",instance="n1"}`;
@@ -75,7 +90,7 @@ it('has a case for each alert', () => {
 it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-alerts-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const tests = Object.entries(CASES).map(async ([alerts, each]) => ({
+  const tests = [...Object.entries(CASES), ...SHED_CASES].map(async ([alerts, each]) => ({
     name: alerts,
     interval: '1m',
     input_series: await seriesOf(each),
@@ -91,6 +106,18 @@ it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests: await Promise.all(tests) }));
   const { status, stderr, stdout } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   expect(status, `${stdout}${stderr}`).toBe(0);
+});
+
+it('counts each refusal once by its cause, and as a failed request unless a handler has counted it', async () => {
+  const overloads = { admission: { refused: 7, refusedLately: 0 }, links: { refused: 2, refusedLately: 0 } };
+  const metrics = new NodeMetrics(() => fakeStatus('n1', { overloads }));
+  await metrics.text();
+  expect(Object.fromEntries(samplesOf(await metrics.text()))).toMatchObject({
+    'raftkv_overload_refusals_total{cause="admission"}': 7,
+    'raftkv_overload_refusals_total{cause="links"}': 2,
+    'raftkv_overload_refusals_total{cause="queue"}': 0,
+    'raftkv_request_errors_total{method="shed",kind="OVERLOADED"}': 7,
+  });
 });
 
 it('counts and times calls by method, and passes their results and errors on', async () => {
