@@ -1,19 +1,29 @@
 /** `node --check`: prints what stands in the way of a node's next start. */
 import { resolveNames } from '../../store/node/check/address.ts';
-import { checkNextStart } from '../../store/node/check/start-check.ts';
+import { checkNextStart, isUnfinished } from '../../store/node/check/start-check.ts';
+import { describeTimeout } from '../../store/node/check/timeout.ts';
 import type { StartProblem } from '../../store/replica/status.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
+import { checkStoredData } from './check-stored-data.ts';
+
+/** Nothing else waits for this command, so it gives a slow disk or name server more time than a start does. */
+const TIMEOUT_MS = 10_000;
 
 const VERDICTS = [
   { level: 'fatal', exit: 78, text: 'cannot start' },
   { level: 'error', exit: 1, text: 'may start, but cannot do its work' },
 ] as const;
+const UNFINISHED = { exit: 1, text: 'could not be checked completely' };
 const PASSED = { exit: 0, text: 'has passed the check' };
 
+const isFailure = (problem: StartProblem): boolean => VERDICTS.some(({ level }) => level === problem.level);
+
 export async function runNodeCheck({ globals, io }: Pick<CliCommandInvocation, 'globals' | 'io'>, file: string): Promise<number> {
-  const { loaded, problems: found } = await checkNextStart(file);
-  const names = await resolveNames(loaded?.config.members.map(({ url }) => url) ?? []);
+  const { loaded, problems: found } = await checkNextStart(file, undefined, TIMEOUT_MS);
+  const isDataUsable = !found.some((problem) => problem.topic === 'data' && (isFailure(problem) || isUnfinished(problem)));
+  const stored = loaded !== null && isDataUsable ? await checkStoredData(loaded) : [];
+  const names = await resolveNames(loaded?.config.members.map(({ url }) => url) ?? [], TIMEOUT_MS);
   const unresolved = names
     .filter(({ error }) => error !== undefined)
     .map(
@@ -23,8 +33,10 @@ export async function runNodeCheck({ globals, io }: Pick<CliCommandInvocation, '
         text: `this machine cannot resolve ${host} (${error})`,
       }),
     );
-  const problems = [...found, ...unresolved];
-  const verdict = VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ?? PASSED;
+  const problems = [...found, ...stored, ...unresolved];
+  const isComplete = !found.some(isUnfinished) && names.every(({ error }) => error !== describeTimeout(TIMEOUT_MS));
+  const verdict =
+    VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ?? (isComplete ? PASSED : UNFINISHED);
   const lines = problems.flatMap(({ level, remedy, text }) => [
     `${level}: ${text}`,
     ...(remedy === undefined ? [] : [`   -> ${remedy}`]),

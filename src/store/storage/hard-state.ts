@@ -25,7 +25,7 @@ import {
 } from './wal/segment.ts';
 
 export const HARD_STATE_FILE_NAMES = ['meta-a', 'meta-b'] as const;
-const HARD_STATE_FILE_BYTES = 512;
+export const HARD_STATE_FILE_BYTES = 512;
 /** A higher sequence number shows that the directory was used. */
 export const FIRST_HARD_STATE_SEQUENCE = 1;
 const MAGIC = 0x4d46_5233;

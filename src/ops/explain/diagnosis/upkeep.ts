@@ -166,7 +166,7 @@ function findUnevenVersions(_: DiagnosisContext, nodes: readonly ReportingNode[]
 function findFailedReloads({ status: cluster }: DiagnosisContext, nodes: readonly ReportingNode[]): readonly Finding[] {
   return nodes.flatMap(({ id, status: { reloadFailure } }) => {
     if (reloadFailure === undefined) return [];
-    const text = `${id} could not reload its tokens and certificates, and still uses the old ones.`;
+    const text = `${id} could not reload its tokens or certificates, and still uses the old ones.`;
     const remedy = [onMachines(cluster, [id], `correct that file of ${id}; ${RELOAD_NOTE}`)];
     return [{ ...WARNING, kind: 'reload', nodes: [id], text, evidence: [reloadFailure], remedy }];
   });

@@ -10,6 +10,13 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EACCES: 'choose a port above 1023, or allow the node to bind this one',
 };
 
+const NO_EPHEMERAL_PORT: StartProblem = {
+  topic: 'address',
+  level: 'warning',
+  text: 'this machine has no free ephemeral port, so connections to its peers may fail',
+  remedy: 'find what holds those ports with ss -tanp, or widen net.ipv4.ip_local_port_range',
+};
+
 export const listPorts = ({ etcdApi, listen }: NodeConfig): readonly number[] =>
   etcdApi === undefined ? [listen.port] : [listen.port, etcdApi.port];
 
@@ -22,6 +29,10 @@ export async function checkAddress(config: NodeConfig, ownPorts: readonly number
     // Port 0 still shows whether the host is an address of this machine.
     const code = await tryListening(host, ownPorts.includes(port) ? 0 : port);
     if (code === null) continue;
+    if (code === 'EADDRINUSE' && ownPorts.includes(port)) {
+      if (!problems.includes(NO_EPHEMERAL_PORT)) problems.push(NO_EPHEMERAL_PORT);
+      continue;
+    }
     const remedy = REMEDIES[code] ?? 'check that listen.host is an address of this machine, or set it to 0.0.0.0';
     problems.push({ topic: 'address', level: 'fatal', text: `it cannot listen on ${host} port ${port} (${code})`, remedy });
   }
@@ -48,10 +59,10 @@ function compareWithMemberUrl({ id, listen, members }: NodeConfig): readonly Sta
 }
 
 /** What the host names in these URLs mean on this machine. Never rejects. */
-export function resolveNames(urls: readonly string[]): Promise<ResolvedName[]> {
+export function resolveNames(urls: readonly string[], timeoutMs?: number): Promise<ResolvedName[]> {
   const hosts = [...new Set(urls.map(hostNameOf))].filter((host) => host !== '' && isIP(host) === 0);
   const resolveName = (host: string): Promise<ResolvedName> =>
-    withinTimeout(process.getBuiltinModule('node:dns/promises').lookup(host, { all: true })).then(
+    withinTimeout(process.getBuiltinModule('node:dns/promises').lookup(host, { all: true }), timeoutMs).then(
       (found) => ({ host, ips: [...new Set(found.map(({ address }) => address))].sort() }),
       (error) => ({ host, ips: [], error: systemErrorCodeOf(error) ?? errorMessageOf(error) }),
     );

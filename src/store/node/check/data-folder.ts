@@ -14,11 +14,13 @@ import { checkFormatMark, FORMAT_FILE } from '../../storage/format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { parseLogSegmentNumber } from '../../storage/wal/segment.ts';
+import { findJsonDamage, IS_CUT_SHORT, IS_EMPTY } from '../config/file-damage.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 import { realFiles } from '../data/file-reader.ts';
 import { RECOVERY_JOURNAL } from '../data/open-disk.ts';
 import { measureSpace } from '../health/disk-space.ts';
 import { type RecoveryRecord, readRecoveryRecord, withRecoveredId } from '../recovery/record.ts';
+import { checkIgnoredFiles } from './ignored-files.ts';
 
 /** Small files can still fail with a few blocks left. */
 const MIN_FREE_BYTES = 2 ** 20;
@@ -50,6 +52,7 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
   return [
     ...(await checkAccess(loaded, existing)),
     ...(await checkContents(loaded)),
+    ...(await checkIgnoredFiles(loaded)),
     ...(await checkRoom(existing)),
     // A local cluster is often temporary on purpose.
     ...(folder === undefined ? [] : await checkFileSystem(existing)),
@@ -71,6 +74,7 @@ async function checkAccess(loaded: LoadedNodeConfig, existing: string): Promise<
   const needs = [
     ['fatal', existing === dataDir ? R_OK | X_OK : W_OK | X_OK, folders],
     ['fatal', R_OK | W_OK, [...SMALL_FILES.map((name) => join(dataDir, name)), ...segments.slice(-1)]],
+    ['fatal', R_OK, [join(dataDir, FORMAT_FILE)]],
     [segments.length === 0 ? 'fatal' : 'error', W_OK, folders],
     ['error', R_OK, [...segments, ...snapshots]],
   ] as const;
@@ -130,9 +134,14 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
   const owner = { clusterId: config.dataClusterId ?? config.clusterId, nodeId: asNodeId(config.id) };
   for (const name of [FORMAT_FILE, ...HARD_STATE_FILE_NAMES]) {
     const path = join(dataDir, name);
-    const bytes = await readFile(path).catch(() => null);
-    const found = bytes && (name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner));
+    const bytes = await readFile(path).catch(systemErrorCodeOf);
+    if (bytes === 'EISDIR') return [problem('fatal', `${path} is a folder, not a file`, 'remove that folder')];
+    if (!Buffer.isBuffer(bytes)) continue;
+    const found = name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
     if (!(found instanceof StorageError)) continue;
+    const damage = name === FORMAT_FILE ? findJsonDamage(bytes.toString()) : null;
+    if (damage === IS_EMPTY || damage === IS_CUT_SHORT)
+      return [problem('fatal', `${path} ${damage}`, 'copy that file from another member, or give the node an empty data folder')];
     const remedy =
       found.kind === 'foreign' ? 'give the node its own data folder and node.json' : 'use the release that wrote these data';
     return [problem('fatal', `${path}: ${found.detail}`, remedy)];

@@ -20,7 +20,7 @@ export interface StartCheck {
 }
 
 /** `running` is given by the node itself: the configuration with which it has started. */
-export async function checkNextStart(file: string, running?: LoadedNodeConfig): Promise<StartCheck> {
+export async function checkNextStart(file: string, running?: LoadedNodeConfig, timeoutMs?: number): Promise<StartCheck> {
   let loaded: LoadedNodeConfig;
   try {
     // The superuser may check a node that runs as another user.
@@ -30,24 +30,36 @@ export async function checkNextStart(file: string, running?: LoadedNodeConfig): 
     return { loaded: null, problems: [{ topic: 'configuration', level: 'fatal', text, remedy: 'correct that file' }] };
   }
   const holder = running ?? ((await isRunning(loaded)) ? loaded : null);
-  const problems = await checkLoaded(loaded, holder === null ? [] : listPorts(holder.config));
+  const problems = await checkLoaded(loaded, holder === null ? [] : listPorts(holder.config), timeoutMs);
   return { loaded, problems: [...problems, ...(running === undefined ? [] : listChanges(running, loaded))] };
 }
 
 /** `ownPorts` are not tried, because the node has them open or is about to open them. Never rejects. */
-export async function checkLoaded(loaded: LoadedNodeConfig, ownPorts: readonly number[]): Promise<readonly StartProblem[]> {
+export async function checkLoaded(
+  loaded: LoadedNodeConfig,
+  ownPorts: readonly number[],
+  timeoutMs?: number,
+): Promise<readonly StartProblem[]> {
   const parts = [
     ['certificate', checkCertificates(loaded)],
     ['address', checkAddress(loaded.config, ownPorts)],
     ['data', checkDataFolder(loaded)],
   ] as const;
   const results = parts.map(([topic, part]) =>
-    withinTimeout(part).catch((error): readonly StartProblem[] => [
-      { topic, level: 'note', text: `the ${topic} check has not finished: ${errorMessageOf(error)}` },
+    withinTimeout(part, timeoutMs).catch((error): readonly StartProblem[] => [
+      { topic, level: 'note', text: `${describeUnfinished(topic)}: ${errorMessageOf(error)}` },
     ]),
   );
-  return (await Promise.all(results)).flat();
+  const damaged = (loaded.damagedFiles ?? []).map(
+    (text): StartProblem => ({ topic: 'certificate', level: 'warning', text, remedy: 'correct that file' }),
+  );
+  return [...damaged, ...(await Promise.all(results)).flat()];
 }
+
+const describeUnfinished = (topic: StartProblem['topic']): string => `the ${topic} check has not finished`;
+
+/** Whether this stands for a part of the check that has timed out or failed, and so has found nothing. */
+export const isUnfinished = ({ text, topic }: StartProblem): boolean => text.startsWith(describeUnfinished(topic));
 
 const isRunning = ({ dataDir }: LoadedNodeConfig): Promise<boolean> =>
   assertDirectoryUnlocked(dataDir, 'node').then(

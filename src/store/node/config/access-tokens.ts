@@ -72,10 +72,13 @@ function listLines(text: string): readonly { readonly line: string; readonly num
   return lines;
 }
 
+const describeShortToken = (token: string): string =>
+  TOKEN.test(token.padEnd(32, '0')) ? `: it has ${token.length} of at least 32 characters, so it may be cut short` : '';
+
 function parseLine(line: string, number: number, role: AccessToken['role']): AccessToken {
   const [token = '', ...rest] = line.split(/\s+/);
   const name = rest.join(' ') || role;
-  if (!TOKEN.test(token)) throw new Error(`line ${number} holds no token`);
+  if (!TOKEN.test(token)) throw new Error(`line ${number} holds no token${describeShortToken(token)}`);
   if (!CLIENT_NAME.test(name))
     throw new Error(`line ${number}: the name after the token may contain only letters, digits and " ._@-"`);
   return { role, token, name };

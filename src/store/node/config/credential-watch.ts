@@ -64,16 +64,22 @@ export class CredentialWatch {
 
   async #load(): Promise<void> {
     try {
-      const loaded = await loadNodeConfig(this.#configFile);
+      const loaded = await loadNodeConfig(this.#configFile, { inUse: this.#inUse });
       await this.#refuseWorseCertificates(loaded);
       this.#node.replaceCredentials(loaded);
       this.#inUse = loaded;
       this.#attempted = loaded.credentialFiles ?? new Map();
+      // The tokens were loaded all the same, so that a damaged key cannot hold up a revocation.
+      const { damagedFiles = [] } = loaded;
+      if (damagedFiles.length > 0) this.#noteFailure('keys or certificates', new Error(damagedFiles.join('; ')));
     } catch (caught) {
-      const error = toError(caught);
-      this.#node.noteReloadFailure(error);
-      this.#log('error', 'cannot reload tokens and certificates: the old ones stay in use', { error: error.message });
+      this.#noteFailure('tokens and certificates', toError(caught));
     }
+  }
+
+  #noteFailure(what: string, error: Error): void {
+    this.#node.noteReloadFailure(error);
+    this.#log('error', `cannot reload ${what}: the old ones stay in use`, { error: error.message });
   }
 
   /** If the certificates in use fail too, there is nothing to protect, and it must stay possible to withdraw a token. */

@@ -10,6 +10,7 @@ import { LIMITED_TOKEN_FILE, parseAccessTokens, parseLimitedTokens } from './acc
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigErrors } from './config-errors.ts';
 import { expandVariables } from './config-variables.ts';
+import { findJsonDamage, findPemDamage, IS_CUT_SHORT, IS_EMPTY, type PemKind } from './file-damage.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
 import { readSecretFile, versionOfFile } from './secret-file.ts';
 
@@ -36,12 +37,16 @@ export interface LoadedNodeConfig {
   readonly credentialFiles?: ReadonlyMap<string, string>;
   /** Warnings about a valid but unsafe configuration, such as a secret file that a group can read. */
   readonly warnings?: readonly string[];
+  /** What is wrong with the TLS files that did not stop the loading: those of authorities, and those that `inUse` stands in for. */
+  readonly damagedFiles?: readonly string[];
 }
 
 interface LoadOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** For commands, which may run as another user than the node. */
   readonly anyOwner?: boolean;
+  /** For a reload: the keys and certificates that stay in use if their files are damaged or cannot be read. */
+  readonly inUse?: Pick<LoadedNodeConfig, 'etcdTls' | 'tls'>;
 }
 
 /**
@@ -51,7 +56,7 @@ interface LoadOptions {
  */
 export async function loadNodeConfig(
   file: string,
-  { env = process.env, anyOwner = false }: LoadOptions = {},
+  { env = process.env, anyOwner = false, inUse }: LoadOptions = {},
 ): Promise<LoadedNodeConfig> {
   const folder = dirname(resolve(file));
   const at = (path: string): string => resolve(folder, path);
@@ -62,8 +67,8 @@ export async function loadNodeConfig(
   const checked = NodeConfig.safeParse(value, { jitless: true });
   const files = new ConfigFileReader(anyOwner);
   const accessTokens = readTokens(value, at, files);
-  const tls = readTls(value, at, files);
-  const etcdTls = readTls(checked.data?.etcdApi, at, files);
+  const tls = readTls(value, at, files, inUse?.tls ?? null);
+  const etcdTls = readTls(checked.data?.etcdApi, at, files, inUse?.etcdTls ?? null);
   // Whether the node belongs to a local cluster. It then needs no members.json, because its node.json is rewritten whenever the
   // members change.
   const isLocal = checked.success && checked.data.faults?.enabled === true;
@@ -87,11 +92,13 @@ export async function loadNodeConfig(
     configuredMembers: checked.data.members,
     credentialFiles: files.versions,
     warnings: files.warnings,
+    damagedFiles: files.damagedFiles,
   };
 }
 
 class ConfigFileReader {
   readonly warnings: string[] = [];
+  readonly damagedFiles: string[] = [];
   readonly versions = new Map<string, string>();
   readonly #problems: string[] = [];
   readonly #openToOthers: string[] = [];
@@ -113,15 +120,33 @@ class ConfigFileReader {
     this.#problems.push(message);
   }
 
-  /** Reads a text file that the configuration names. If it is unreadable, records the error and returns an empty text. */
-  text(path: string): string {
+  /** Reads a text file that the configuration names. If it is unreadable, records the error and returns null. */
+  text(path: string): string | null {
     this.versions.set(path, versionOfFile(path));
     try {
       return editedText(readFileSync(path));
     } catch (error) {
       this.add(`cannot read ${path}: ${errorMessageOf(error)}`);
-      return '';
+      return null;
     }
+  }
+
+  /** Returns null if the file is unusable. If it `isReplaceable`, that is recorded in `damagedFiles` instead of as a problem. */
+  pem(path: string, kind: PemKind, isReplaceable: boolean): string | null {
+    const known = this.#problems.length;
+    const text = kind === 'certificate' ? this.text(path) : (this.secret(path)?.trim() ?? null);
+    const damage = text === null ? null : findPemDamage(text, kind);
+    if (damage !== null) this.add(`${path} ${damage}`);
+    if (isReplaceable) this.damagedFiles.push(...this.#problems.splice(known));
+    return damage === null ? text : null;
+  }
+
+  /** A single node works without an authority, and a bundle without its last one, so damage does not prevent a start. */
+  authorities(path: string): string {
+    const text = this.text(path);
+    const damage = text === null ? null : findPemDamage(text, 'certificate');
+    if (damage !== null) this.damagedFiles.push(`${path} ${damage}`);
+    return text ?? '';
   }
 
   /** Reads a file with an access token or a private key; null if it is unusable. */
@@ -151,7 +176,7 @@ class ConfigFileReader {
     try {
       return parseAccessTokens(text, role);
     } catch (error) {
-      const problem = errorMessageOf(error);
+      const problem = text === '' ? `${IS_EMPTY}, so it holds no token` : errorMessageOf(error);
       this.add(`${path} ${problem}; make a token with \`openssl rand -hex 32\``);
       return [];
     }
@@ -172,14 +197,21 @@ function readTokens(value: unknown, at: ResolvePath, files: ConfigFileReader): r
   return tokens;
 }
 
-function readTls(value: unknown, at: ResolvePath, files: ConfigFileReader): LoadedNodeConfig['tls'] {
+function readTls(
+  value: unknown,
+  at: ResolvePath,
+  files: ConfigFileReader,
+  inUse: LoadedNodeConfig['tls'],
+): LoadedNodeConfig['tls'] {
   const named = NodeConfig.pick({ tls: true }).strip().safeParse(value, { jitless: true });
   if (!named.success || named.data.tls === undefined) return null;
   const { certFile, keyFile, caFile } = named.data.tls;
-  const cert = files.text(at(certFile));
-  const key = files.secret(at(keyFile))?.trim() ?? '';
-  if (cert !== '' && key !== '' && !belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
-  return { cert, key, ca: files.text(at(caFile)) };
+  const cert = files.pem(at(certFile), 'certificate', inUse !== null);
+  const key = files.pem(at(keyFile), 'private key', inUse !== null);
+  const ca = inUse === null ? files.authorities(at(caFile)) : (files.pem(at(caFile), 'certificate', true) ?? inUse.ca);
+  if (cert === null || key === null) return inUse && { ...inUse, ca };
+  if (!belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
+  return { cert, key, ca };
 }
 
 export function belongTogether(cert: string, key: string): boolean {
@@ -194,8 +226,11 @@ function parseJson(file: string, text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
+    const damage = findJsonDamage(text);
+    if (damage === IS_EMPTY) throw new NodeConfigError(`${file} ${IS_EMPTY}.`);
     const found = findJsonSyntaxProblem(text);
-    throw new NodeConfigError(`${file} is not JSON: line ${found?.line}: ${found?.problem}.`);
+    const cause = damage === IS_CUT_SHORT ? ` The file ${IS_CUT_SHORT}, or lacks a closing brace.` : '';
+    throw new NodeConfigError(`${file} is not JSON: line ${found?.line}: ${found?.problem}.${cause}`);
   }
 }
 

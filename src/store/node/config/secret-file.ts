@@ -30,7 +30,10 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   }
   try {
-    const { mode, uid } = fstatSync(descriptor);
+    const stats = fstatSync(descriptor);
+    // Docker creates a folder in place of a missing file that it is asked to mount.
+    if (stats.isDirectory()) return refused(`${path} is a folder, not a file`);
+    const { mode, uid } = stats;
     const self = process.getuid?.() ?? uid;
     const isMounted = isOnReadOnlyMount(descriptor);
     if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');

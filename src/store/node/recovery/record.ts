@@ -9,6 +9,7 @@ import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { encodeFormatMark, FORMAT_FILE, RECOVERY_FORMAT } from '../../storage/format-mark.ts';
 import { clusterIdOf, clusterIdSchema, departureSchema, successorSchema } from '../../wire/recovery-methods.ts';
+import { findJsonDamage } from '../config/file-damage.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { decodeChecked, encodeChecked } from '../data/disk-files.ts';
 import type { FileReader } from '../data/file-reader.ts';
@@ -35,7 +36,10 @@ export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place
   const path = join(dataDir, RECOVERY_FILE);
   if (!files.exists(path)) return { configuredId: config.clusterId };
   try {
-    const record = recordSchema().parse(decodeChecked(files.read(path)));
+    const bytes = files.read(path);
+    const damage = findJsonDamage(bytes.toString());
+    if (damage !== null) throw new Error(`it ${damage}`);
+    const record = recordSchema().parse(decodeChecked(bytes));
     // `sync` of release 0.5.0 copies the new id into node.json.
     if (config.clusterId === record.configuredId || config.clusterId === clusterIdOf(record)) return record;
     throw new Error(`it belongs to cluster ${record.configuredId}, not to ${config.clusterId}`);

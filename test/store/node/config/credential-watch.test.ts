@@ -1,7 +1,7 @@
-import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { issueNodeCertificate } from '../../../../src/ops/cluster/files/certificates.ts';
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
 import { CredentialWatch } from '../../../../src/store/node/config/credential-watch.ts';
@@ -59,4 +59,20 @@ it('keeps a working certificate in place of one that peers would refuse, and tri
   for (const file of ['node.crt', 'node.key']) copyFileSync(at(`n2/${file}`), at(`n1/${file}`));
   expect(await poll(5)).toEqual(['refused']);
   expect(await poll(60)).toEqual(['refused']);
+});
+
+it.each(
+  ['node.key', 'node.crt', 'ca.crt'].flatMap((file) => [
+    { file, state: 'is empty', damage: (path: string) => truncateSync(path) },
+    { file, state: 'is cut short', damage: (path: string) => truncateSync(path, 100) },
+    { file, state: 'ENOENT', damage: (path: string) => rmSync(path) },
+  ]),
+)('keeps the working files when $file says $state, and still revokes a token', async ({ damage, file, state }) => {
+  const before = await loadNodeConfig(at('n1/node.json'));
+  const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };
+  damage(at(`n1/${file}`));
+  writeFileSync(at('n1/client.token'), 'b'.repeat(64));
+  await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
+  expect(node.replaceCredentials.mock.calls).toMatchObject([[{ tls: before.tls, tokens: { client: 'b'.repeat(64) } }]]);
+  expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
 });
