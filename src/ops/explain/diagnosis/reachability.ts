@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { isSilentFailure } from '../../../store/net/connect-problem.ts';
+import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
@@ -183,6 +183,11 @@ function checkLinks(
     const failure = cluster.nodes.filter(({ id }) => id === from).map((node) => reportOn(node, to)?.failure)[0];
     return failure === undefined || isSilentFailure(failure) ? [] : [{ from, to, failure }];
   });
+  const dialer = findFailingDialer(cluster, failures);
+  if (dialer !== null) {
+    const check = `${dialer} cannot connect to any peer, although they reach each other: check its outgoing firewall rules, its routes, and whether it has free ephemeral ports and file descriptors`;
+    return [onMachines(cluster, [dialer], check)];
+  }
   const checks = [...Map.groupBy(failures, ({ to }) => to)].map(([to, group]) =>
     checkPath(cluster, list(group.map(({ from }) => from)), to, group[0]?.failure ?? ''),
   );
@@ -194,6 +199,21 @@ function checkLinks(
     ...checks,
     onMachines(cluster, machines, `check the network path, in both directions, between ${between}, including any firewall`),
   ];
+}
+
+/** The node whose connections to all its running peers fail, while those peers accept connections from each other. */
+function findFailingDialer(
+  cluster: ClusterStatus,
+  failures: readonly { readonly from: NodeId; readonly failure: string }[],
+): NodeId | null {
+  const dialer = failures[0]?.from;
+  // The step for an unknown host name already points to the dialer's machine.
+  const needsOtherStep = failures.every(({ failure }) => classifyConnectFailure(failure) === 'no-such-host');
+  if (dialer === undefined || needsOtherStep || failures.some(({ from }) => from !== dialer)) return null;
+  const peers = idsOf(cluster.nodes.filter(isReporting)).filter((id) => id !== dialer);
+  const failsAlone = (peer: NodeId): boolean =>
+    !isConnected(cluster, dialer, peer) && peers.some((other) => other !== peer && isConnected(cluster, other, peer));
+  return peers.length > 0 && peers.every(failsAlone) ? dialer : null;
 }
 
 function isOnLink(cluster: ClusterStatus, fault: ClusterStatus['faults'][number], from: NodeId, to: NodeId): boolean {

@@ -9,6 +9,8 @@ const PINGS_PER_ROUND = 256;
 /** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
 const WEIGHT = 1 / 8;
 const CUT_POLL_MS = 50;
+/** Bounds the memory for a client that sends frames, but answers no ping. */
+const MAX_PENDING_PINGS = 64;
 
 export interface ConnectionLivenessOptions {
   readonly clock: Clock;
@@ -40,7 +42,8 @@ export class LivenessMonitor {
   /** Number of pings that the other end has not answered since it was last heard from. */
   #unanswered = 0;
   #pings = 0;
-  #sentAt: number | null = null;
+  /** The pings without a pong, oldest first. One at a time is timed, so that a stall counts as one late round trip. */
+  readonly #pending: { readonly text: string; readonly sentAt: number | null }[] = [];
   #pingedAt = 0;
   #rttMs: number | null = null;
   #cancelHeldPing: CancelTimer | undefined;
@@ -48,7 +51,7 @@ export class LivenessMonitor {
   constructor(socket: FrameSocket, options: ConnectionLivenessOptions) {
     this.#socket = socket;
     this.#options = options;
-    socket.on('pong', () => this.#pong());
+    socket.on('pong', (data) => this.#pong(data.toString()));
     socket.on('ping', () => this.#onPing());
     // The WebSocket has subscribed to the stream first, so it has parsed each piece by then.
     connectionFeatures(socket).stream?.on('data', () => this.#onData());
@@ -111,8 +114,11 @@ export class LivenessMonitor {
       return;
     }
     this.#pingedAt = this.#options.clock.now();
-    this.#sentAt ??= this.#pingedAt;
-    this.#socket.ping(this.#options.pingText?.());
+    const text = this.#options.pingText?.();
+    const isTiming = this.#pending.some(({ sentAt }) => sentAt !== null);
+    this.#pending.push({ text: text ?? '', sentAt: isTiming ? null : this.#pingedAt });
+    if (this.#pending.length > MAX_PENDING_PINGS) this.#pending.shift();
+    this.#socket.ping(text);
   }
 
   /** On a slow link, one large frame can take longer than the pings allow, and the answers to them are queued after it. */
@@ -122,11 +128,13 @@ export class LivenessMonitor {
     this.#hasFrame = false;
   }
 
-  #pong(): void {
+  /** Pongs arrive in the order of their pings. One with another text answers a ping that the socket's owner has sent. */
+  #pong(text: string): void {
     this.heard();
-    if (this.#sentAt === null) return;
-    const took = this.#options.clock.now() - this.#sentAt;
-    this.#sentAt = null;
+    const answered = this.#pending.splice(0, this.#pending.findIndex((ping) => ping.text === text) + 1);
+    const sentAt = answered.at(-1)?.sentAt ?? null;
+    if (sentAt === null) return;
+    const took = this.#options.clock.now() - sentAt;
     this.#options.onRoundTrip?.(took);
     this.#rttMs = this.#rttMs === null ? took : this.#rttMs + WEIGHT * (took - this.#rttMs);
   }

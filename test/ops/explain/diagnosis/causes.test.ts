@@ -206,3 +206,11 @@ it.each([
       .join(),
   ).toMatch(new RegExp(`from before a restore.*${advice}`));
 });
+
+it.each(['EADDRNOTAVAIL', 'EPERM', 'nothing listens at that address (ECONNREFUSED)'])(
+  'points to the one node whose connections all fail with %s',
+  (failure) => {
+    const remedy = examine(withLinks(/n3>/, { connected: false, failure })).flatMap((finding) => finding.remedy);
+    expect(remedy).toMatchObject([{ machine: 'host-n3', text: expect.stringContaining('n3 cannot connect to any peer') }]);
+  },
+);

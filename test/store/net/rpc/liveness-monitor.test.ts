@@ -67,6 +67,19 @@ describe('a sign of life', () => {
   });
 });
 
+it('measures a round trip that is longer than the interval, and ignores the pongs of other pings', () => {
+  const { liveness, socket } = watched(true);
+  const answerLater = (): void => void setTimeout(() => socket.emit('pong', Buffer.alloc(0)), 2.4 * EVERY_MS);
+  answerLater();
+  socket.ping.mockImplementation(answerLater);
+  for (let rounds = 0; rounds < 30; rounds += 1) {
+    socket.emit('pong', Buffer.from('after term 1'));
+    vi.advanceTimersByTime(EVERY_MS);
+  }
+  expect(liveness.rttMs).toBe(2.4 * EVERY_MS);
+  liveness.stop();
+});
+
 it('pings less often while the node is crowded', () => {
   let leastMs = 3 * EVERY_MS;
   const { liveness, round } = watched(true, () => leastMs);
@@ -92,13 +105,17 @@ it('pings from within a long turn, in which no timer runs and no ping is answere
 
 it('reports the pieces of an incomplete frame, but not whole frames or pings', () => {
   const { liveness, onPart, socket, stream } = watched(true);
-  const parts = [() => {}, () => liveness.heard(), () => socket.emit('ping'), () => socket.emit('pong'), () => {}].map(
-    (parse) => {
-      parse();
-      stream.emit('data');
-      return onPart.mock.calls.length;
-    },
-  );
+  const parts = [
+    () => {},
+    () => liveness.heard(),
+    () => socket.emit('ping'),
+    () => socket.emit('pong', Buffer.alloc(0)),
+    () => {},
+  ].map((parse) => {
+    parse();
+    stream.emit('data');
+    return onPart.mock.calls.length;
+  });
   expect(parts).toEqual([1, 1, 1, 1, 2]);
   liveness.stop();
 });
