@@ -1,7 +1,8 @@
 /** Keeps a client with one cluster. After `recover`, two may accept the same token (docs/decisions/0015-identity.md). */
 import type { Clock } from '../base/clock.ts';
 import { RpcError } from '../base/errors.ts';
-import { classifyConnectFailure } from '../store/net/connect-problem.ts';
+import { unreachableNode } from '../store/net/connect.ts';
+import { classifyConnectFailure, describeReplacedNode } from '../store/net/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
 
 /** How long the first connection waits for the other endpoints. Later answers count when they arrive. */
@@ -42,6 +43,10 @@ export class ClusterPin {
   async admit(url: string, connection: NodeConnection): Promise<void> {
     const { clusterId } = connection;
     if (clusterId === undefined) return;
+    if (this.#passesOver(connection)) {
+      connection.close();
+      throw unreachableNode(url, describeReplacedNode(clusterId));
+    }
     if (this.#id === null) {
       this.#probing ??= this.#choose(url, clusterId).finally(() => {
         this.#probing = null;
@@ -61,11 +66,18 @@ export class ClusterPin {
     for (const connection of this.#foreign.values()) connection.close();
   }
 
+  /** A halted node of a replaced cluster is used only by a program that has named that cluster, or no other endpoint. */
+  #passesOver({ clusterId, isReplaced }: NodeConnection): boolean {
+    if (isReplaced !== true) return false;
+    return this.#id === null ? this.#options.urls.length > 1 : clusterId !== this.#id;
+  }
+
   /** Takes the cluster of the first connection, unless another endpoint contradicts. */
   async #choose(first: string, clusterId: string): Promise<void> {
     const responses = [{ url: first, clusterId }];
     const checkUrl = async (url: string): Promise<void> => {
       const connection = await this.#options.probe(url);
+      if (connection.isReplaced === true) return connection.close();
       if (connection.clusterId !== undefined) responses.push({ url, clusterId: connection.clusterId });
       this.#setAside(url, connection);
     };

@@ -5,6 +5,8 @@ export interface NodeConnection {
   readonly open: boolean;
   /** The node's cluster. Release 0.1.0 reports none. */
   readonly clusterId?: string | undefined;
+  /** Whether the node is halted because a restore or a recovery has replaced its cluster. It admits only the admin then. */
+  readonly isReplaced?: boolean | undefined;
   /** The node that relays the connection, if it is not a direct one. */
   readonly relayedBy?: string | undefined;
   /** The time since a response, or a part of a large call or response, has last crossed the connection. */

@@ -1,9 +1,11 @@
 /** Opens the connections of a client to the nodes over WebSocket. */
 
+import { errorMessageOf } from '../base/cluster-error.ts';
 import { isClientLimit, RpcError } from '../base/errors.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../store/net/clients/client-name.ts';
 import { type DialHost, REAL_DIAL_HOST } from '../store/net/connect.ts';
-import { connectionFeatures } from '../store/net/rpc/connection-features.ts';
+import { isReplacedFailure } from '../store/net/connect-problem.ts';
+import { type ConnectionFeatures, connectionFeatures } from '../store/net/rpc/connection-features.ts';
 import type { NetworkLogger } from '../store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../store/net/rpc/rpc-socket.ts';
 import { parseRpcResult } from '../store/wire/check.ts';
@@ -23,7 +25,7 @@ async function openConnection({ clock, dial }: DialHost, request: NodeDialOption
   const { url, token, ca, timeoutMs, headers = {}, pollMs, onNotification, onClose } = request;
   const handlers = new Map(NOTIFICATIONS.map((method) => [method, (params: unknown) => onNotification(method, params)]));
   const tls = ca === null ? null : { ca };
-  const { socket, clusterId, isAnnounced, relayedBy, batchWrites } = await dial(
+  const { socket, clusterId, isAnnounced, isReplaced, relayedBy, batchWrites } = await dial(
     { url, token, tls, timeoutMs, headers },
     (open) => ({
       ...connectionFeatures(open),
@@ -31,12 +33,10 @@ async function openConnection({ clock, dial }: DialHost, request: NodeDialOption
     }),
   );
   const batcher = new WriteBatcher((...call) => socket.request(...call), batchWrites, clock);
-  return new OpenConnection(
-    socket,
-    batcher,
-    clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined),
+  return new OpenConnection(socket, batcher, clusterId ?? (isAnnounced ? await fetchClusterId(socket, request) : undefined), {
+    isReplaced,
     relayedBy,
-  );
+  });
 }
 
 function withHeader(dial: NodeDialer, name: string, value: string): NodeDialer {
@@ -50,11 +50,12 @@ export const withName = (dial: NodeDialer, name: string): NodeDialer =>
 export const asOperator = (dial: NodeDialer, adminToken: string): NodeDialer =>
   withHeader(dial, OPERATOR_HEADER, adminToken.trim());
 
-/** For the operator's commands: a node that has no room for more clients still admits the admin token. */
+/** For the operator's commands: a node that is full, or whose cluster was replaced, still admits the admin token. */
 export function withAdminFallback(dial: NodeDialer, adminToken: string): NodeDialer {
   return (request) =>
     dial(request).catch((error: unknown) => {
-      if (!isClientLimit(error) || request.token === adminToken) throw error;
+      const admitsAdmin = isClientLimit(error) || isReplacedFailure(errorMessageOf(error));
+      if (!admitsAdmin || request.token === adminToken) throw error;
       return dial({ ...request, token: adminToken }).catch(() => Promise.reject(error));
     });
 }
@@ -76,9 +77,16 @@ class OpenConnection implements NodeConnection {
   readonly #socket: RpcSocket;
   readonly #batcher: WriteBatcher;
   readonly clusterId: string | undefined;
+  readonly isReplaced: boolean;
   readonly relayedBy: string | undefined;
 
-  constructor(socket: RpcSocket, batcher: WriteBatcher, clusterId: string | undefined, relayedBy: string | null) {
+  constructor(
+    socket: RpcSocket,
+    batcher: WriteBatcher,
+    clusterId: string | undefined,
+    { isReplaced, relayedBy }: Pick<ConnectionFeatures, 'isReplaced' | 'relayedBy'>,
+  ) {
+    this.isReplaced = isReplaced;
     this.relayedBy = relayedBy ?? undefined;
     this.clusterId = clusterId;
     this.#socket = socket;

@@ -2,7 +2,13 @@
 import { PassThrough } from 'node:stream';
 import { bytesToText } from '../../src/base/byte-text.ts';
 import { runCli } from '../../src/cli/program.ts';
-import type { CliDriverOptions, CliIo, ClusterTarget, TextSink } from '../../src/ops/terminal/io.ts';
+import {
+  type CliDriverOptions,
+  type CliIo,
+  type ClusterTarget,
+  createProcessIo,
+  type TextSink,
+} from '../../src/ops/terminal/io.ts';
 import { type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 
 export interface Run {
@@ -14,6 +20,8 @@ export interface Run {
 
 export interface FakeIoOptions {
   readonly cluster?: FakeCluster;
+  /** Opens the cluster that the flags name, instead of a fake one. */
+  readonly opensRealClusters?: boolean;
   readonly tty?: boolean;
   readonly input?: string | Uint8Array | Buffer;
   readonly env?: Readonly<Record<string, string>>;
@@ -61,7 +69,7 @@ export async function cli(
     env: { XDG_CONFIG_HOME: '/nonexistent', XDG_STATE_HOME: '/nonexistent', ...options.env },
     open: async (target, how) => {
       opened.push({ ...target, ...how });
-      return cluster;
+      return options.opensRealClusters === true ? createProcessIo().open(target, how) : cluster;
     },
   };
   const exit = await runCli(argv, io);

@@ -67,16 +67,16 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   ],
   'docs/operate/backup.md': [
     { before: 'raftkv-tui recover --live', lines: loseDisks('host3 host4') },
-    { before: 'raftkv-tui restore monday.backup --live', lines: loseDisks('host1 host3 host4') },
+    { before: 'raftkv-tui restore monday.backup --live --yes --cluster', lines: loseDisks('host1 host3 host4') },
     // A machine that has another node refuses the folder.
     {
       before: 'for host in host1 host3 host4',
       lines: ["sh push.sh prod2 n1=host1 2>&1 | grep 'Nothing was changed: this machine has n2'"],
     },
     {
-      before: 'ssh host2 sudo systemctl stop raftkv',
+      before: 'ssh host3 sudo systemctl stop raftkv',
       lines: [
-        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod2 && ssh host1 sudo systemctl stop raftkv && ssh host3 sudo systemctl stop raftkv',
+        'raftkv-tui can-stop n1 --wait 1m --cluster ./prod2 && ssh host1 sudo systemctl stop raftkv && ssh host4 sudo systemctl stop raftkv',
       ],
     },
   ],

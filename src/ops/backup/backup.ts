@@ -23,6 +23,7 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
+import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
 
 const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
@@ -42,7 +43,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
       : 'a backup is binary and cannot be written to a terminal';
     throw new UsageError(what, { next: 'name a file' });
   }
-  const driver = await io.open(globals, { watch: false });
+  const driver = await io.open(globals, { watch: false, readsNode: flags.from ?? undefined });
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
@@ -59,13 +60,15 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
       file: path,
       ...toJson(made),
       ...(from !== null && { from }),
+      ...made.logEnd,
       ...(made.kept !== null && { kept: made.kept }),
       seconds,
     };
     if (made.kept !== null) io.err.write(`${escapeForTerminal(warnOfKept(path, made.kept))}\n`);
-    const notes = snapshots === undefined ? staleNotes(made) : [snapshots.backupNote];
+    const warnings = [...staleNotes(made), ...describeLogEnd(from, made.logEnd)];
+    const notes = snapshots === undefined ? warnings : [snapshots.backupNote];
     if (!toOutput) await printLinesOrJson(io, globals, [summary, ...notes], json);
-    else if (!globals.quiet) io.err.write(`${[summary, ...staleNotes(made)].join('\n')}\n`);
+    else if (!globals.quiet) io.err.write(`${[summary, ...warnings].join('\n')}\n`);
     return 0;
   } finally {
     interrupt.done();
@@ -148,14 +151,15 @@ interface BackupWork {
 async function writeBackup(
   { io, globals, args }: CliCommandInvocation,
   work: BackupWork,
-): Promise<BackupSummary & { readonly kept: KeptBackup | null }> {
+): Promise<BackupSummary & { readonly kept: KeptBackup | null; readonly logEnd: LogEnd | null }> {
   const { target } = work;
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
+    const logEnd = work.from === null || work.revision !== null ? null : await awaitLogEnd(work.kv, work.from, work.signal);
     const made = await copyRevision(work.kv, { ...work, prefix: null }, target, (pages) => writePages(work, pages, progress));
     const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io.input);
     await target.finish();
-    return { ...made, kept };
+    return { ...made, kept, logEnd };
   } catch (error) {
     await target.discard();
     const lost = work.revision === null ? describeLostRevision(error) : null;

@@ -14,9 +14,10 @@ import { isInNodeFolder } from '../cluster/files/find-cluster.ts';
 import { isPath } from '../cluster/files/home.ts';
 import type { ClusterAccess } from '../cluster/files/node-folder.ts';
 import { readFolderAccess, readUrlAccess } from '../cluster/open-driver.ts';
-import { idsOf, type LivePlan, losesNothing } from '../cluster/recovery/live-plan.ts';
-import { type LiveOptions, type LiveResult, recoverLive } from '../cluster/recovery/live-recovery.ts';
+import type { LivePlan } from '../cluster/recovery/live-plan.ts';
+import { countLaterChanges, type LiveRestore, type LiveResult, recoverLive } from '../cluster/recovery/live-recovery.ts';
 import { MemberCalls } from '../cluster/recovery/member-calls.ts';
+import { idsOf, losesNothing, mayHaveKeys } from '../cluster/recovery/plan.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import { isEtcdUrl } from '../terminal/etcd-target.ts';
@@ -27,21 +28,14 @@ import { StatusLine } from '../terminal/status-line.ts';
 import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 import { staleNotes } from './backup.ts';
 import { verifyBackupFile } from './backup-file.ts';
-import {
-  describeBestLog,
-  describeDisk,
-  describeLoss,
-  describeRecovered,
-  describeRestored,
-  quotaNotes,
-  restoredJson,
-} from './wording.ts';
+import { describeChoice, describeDisk, describeRecovered, describeRestored, quotaNotes, restoredJson } from './wording.ts';
 
 type Invocation = CliCommandInvocation<'recover'> | CliCommandInvocation<'restore'>;
 
 /** Throws a UsageError for a flag that belongs to the other form of the command. */
 export function isLive({ flags }: Invocation): boolean {
-  const { destroyed, empty, live, ...others } = { empty: false, ...flags };
+  const { destroyed, empty, live, replace, ...others } = { empty: false, replace: false, ...flags };
+  if (!live && replace) throw new UsageError('--replace needs --live', { next: 'to replace a stopped local cluster, use --yes' });
   if (!live && empty) throw new UsageError('--empty needs --live');
   if (empty && destroyed.length > 0)
     throw new UsageError('--empty needs an answer from every member', { next: 'leave out --destroyed' });
@@ -69,14 +63,18 @@ export async function recoverOverNetwork(invocation: CliCommandInvocation<'recov
 
 /** This is the restore of a backup without keys, so it is refused if any member has some. */
 async function beginEmpty(invocation: Invocation): Promise<number> {
-  const readBackup: LiveOptions['readBackup'] = async (send) => {
+  const readBackup: LiveRestore['readBackup'] = async (send) => {
     const encoder = new BackupEncoder(asRevision(0), asWallClockTime(Date.now()));
     const [head, { bytes, keysHash }] = [encoder.begin(), encoder.end()];
     await send(Buffer.concat([head, bytes]));
     return keysHash;
   };
   const warning = 'No member has any keys. If their volumes are only missing, mount those instead.';
-  const result = await run(invocation, () => [warning], { readBackup, needsEveryMember: true });
+  const advice = {
+    whileServing: '--empty never deletes keys.',
+    whileHalted: `To continue with these keys, run: ${commandLine(invocation, 'recover', '--live')}`,
+  };
+  const result = await run(invocation, () => [warning], { readBackup, mode: 'empty', advice });
   if (result === null) return 1;
   const { keys, origin: revision } = result.successor;
   const lines = [`began an empty cluster; the revision is ${revision}`, ...describeResult(result, invocation.globals)];
@@ -85,11 +83,11 @@ async function beginEmpty(invocation: Invocation): Promise<number> {
 }
 
 export async function restoreOverNetwork(invocation: CliCommandInvocation<'restore'>): Promise<number> {
-  const { args, globals, io } = invocation;
+  const { args, flags, globals, io } = invocation;
   const [path = '-', count] = args;
   if (count !== undefined) throw new UsageError('--live keeps the members of the deployment', { next: `leave out "${count}"` });
   let backup: BackupDescription | undefined;
-  const readBackup: LiveOptions['readBackup'] = async (send) => {
+  const readBackup: LiveRestore['readBackup'] = async (send) => {
     const total = path === '-' ? null : ((await stat(path).catch(() => null))?.size ?? null);
     const bar = new ProgressBar(io.err, globals.quiet);
     let done = 0;
@@ -100,22 +98,52 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
     }).finally(() => bar.end());
     return backup.keysHash;
   };
-  const result = await run(invocation, (plan) => (backup === undefined ? [] : describeBackup(backup, plan)), { readBackup });
+  const describeSource = (plan: LivePlan): readonly string[] =>
+    backup === undefined ? [] : [...describeBackup(backup, plan), ...describeReplaced(plan)];
+  const mode = flags.replace ? 'replace' : 'restore';
+  const result = await run(invocation, describeSource, { readBackup, mode, advice: adviseOnKeys(invocation, path) });
   if (result === null || backup === undefined) return 1;
-  const { members, successor } = result;
+  const { members, plan, successor } = result;
+  const [summary, ...details] = describeRestored(backup, successor.origin, members[0]?.clusterName ?? '');
+  const laterChanges = Math.max(0, ...members.map(countLaterChanges));
   const lines = [
-    ...describeRestored(backup, successor.origin, members[0]?.clusterName ?? ''),
+    plan === null ? `already ${summary}` : `${summary}`,
+    ...details,
+    ...(plan === null ? [`  kept:      ${formatCountWithNoun(laterChanges, 'later change')}`] : []),
     ...describeResult(result, globals),
     ...quotaNotes(backup, quotaOf(members)),
   ];
-  await printLinesOrJson(io, globals, lines, { ...restoredJson(backup, successor.origin), ...toJson(result) });
+  const repeat = plan === null && { alreadyRestored: true, laterChanges };
+  await printLinesOrJson(io, globals, lines, { ...restoredJson(backup, successor.origin), ...toJson(result), ...repeat });
   return 0;
+}
+
+function adviseOnKeys(invocation: Invocation, path: string): LiveRestore['advice'] {
+  const replace = commandLine(invocation, 'restore', path, '--live', '--replace');
+  const whileServing = `To replace these keys with the backup, run: ${replace}`;
+  return {
+    whileServing,
+    whileHalted: `${whileServing}\nTo keep them instead, run: ${commandLine(invocation, 'recover', '--live')}`,
+  };
+}
+
+/** A command for the same deployment. It is confirmed with --yes only if this one was. */
+function commandLine({ flags, globals }: Invocation, ...words: readonly string[]): string {
+  const { caFile, cluster, tokenFile, urls, yes } = globals;
+  const options = [
+    ['--cluster', isPath(cluster) ? cluster : null],
+    ...urls.map((url) => ['--url', url]),
+    ['--ca', caFile],
+    ['--token-file', tokenFile],
+    ...flags.destroyed.map((names) => ['--destroyed', names]),
+  ].flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
+  return ['raftkv-tui', ...words, ...options, ...(yes ? ['--yes'] : [])].map(quoteForPosixShell).join(' ');
 }
 
 async function run(
   invocation: Invocation,
   describeSource: (plan: LivePlan) => readonly string[],
-  source: Pick<LiveOptions, 'readBackup' | 'needsEveryMember'> = {},
+  restore?: LiveRestore,
 ): Promise<LiveResult | null> {
   const { flags, globals, io } = invocation;
   using calls = new MemberCalls(await readAccess(invocation), realClock);
@@ -138,7 +166,7 @@ async function run(
     confirm,
     onProgress: (text: string) => progress.show(text),
   };
-  return await recoverLive({ ...options, ...source }, survey).finally(() => progress.end());
+  return await recoverLive({ ...options, ...(restore && { restore }) }, survey).finally(() => progress.end());
 }
 
 function readAccess({ globals }: Invocation): Promise<ClusterAccess> {
@@ -163,12 +191,14 @@ function describeMembers({ members, silent }: LivePlan): readonly string[] {
   ];
 }
 
-function describeChoice(plan: LivePlan): readonly string[] {
-  const { best, intact, members, silent } = plan;
-  if (best === null) return [];
-  const lost = [...idsOf(members.filter((member) => !intact.includes(member))), ...silent.keys()];
-  const loss = losesNothing(plan) ? 'No acknowledged write is lost.' : describeLoss(lost);
-  return [describeBestLog(best.id, best.last, best.lastTime), loss];
+function describeReplaced({ members }: LivePlan): readonly string[] {
+  const [newest] = members.filter(mayHaveKeys).toSorted((a, b) => b.revision - a.revision);
+  if (newest === undefined) return [];
+  const unapplied = newest.hasUnappliedWrites && newest.leader === null ? ', and the later writes in its log' : '';
+  return [
+    `It REPLACES the ${formatCountWithNoun(newest.keys, 'key')} that the store has at revision ${newest.revision}${unapplied}.`,
+    'Writes that arrive until you confirm are replaced too. Each member keeps its old data in its data folder.',
+  ];
 }
 
 const quotaOf = (members: readonly RecoveryState[]): number =>
@@ -201,7 +231,7 @@ function describeResult({ members, plan }: LiveResult, { cluster, urls }: Invoca
   return [
     `  members:   ${idsOf(members).join(', ')}`,
     ...(kept?.keptIn === undefined ? [] : [`  old data:  ${kept.keptIn} on ${kept.id}`]),
-    ...(plan === null ? ['  an earlier run had already begun this cluster'] : []),
+    ...(plan === null ? ['  an earlier run had already begun this cluster, so nothing was replaced'] : []),
     ...(removed.length === 0
       ? []
       : [

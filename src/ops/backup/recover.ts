@@ -1,6 +1,5 @@
 /** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
 
-import { majority } from '../../base/majority.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { assertStoreFiles } from '../cluster/launch/engine.ts';
@@ -10,14 +9,14 @@ import {
   recoverCluster,
   recoverNode,
 } from '../cluster/recovery/recover-cluster.ts';
-import type { ClusterRecoveryPlan } from '../cluster/recovery/survivors.ts';
+import type { FolderPlan } from '../cluster/recovery/survivors.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { isLive, recoverOverNetwork } from './live.ts';
-import { describeBestLog, describeDisk, describeLoss, describeRecovered } from './wording.ts';
+import { describeChoice, describeDisk, describeRecovered } from './wording.ts';
 
 export async function runRecoverCommand(invocation: CliCommandInvocation<'recover'>): Promise<number> {
   if (isLive(invocation)) return recoverOverNetwork(invocation);
@@ -39,23 +38,15 @@ async function recoverOne(invocation: CliCommandInvocation, path: string): Promi
   ]);
 }
 
-function isConfirmed(invocation: CliCommandInvocation, plan: ClusterRecoveryPlan, name: string): Promise<boolean> {
+function isConfirmed(invocation: CliCommandInvocation, plan: FolderPlan, name: string): Promise<boolean> {
   const { io, globals } = invocation;
-  const lines = describePlan(plan);
+  const lines = [...plan.nodes.map(describeDisk), ...describeChoice(plan)];
   if (!globals.json) for (const line of lines) io.err.write(`${line}\n`);
   return confirmLoss(
     invocation,
     globals.json ? lines.join(' ') : 'recover discards the data that was only on the lost disks',
     name,
   );
-}
-
-function describePlan({ nodes, best, voters, lastTime, losesNothing }: ClusterRecoveryPlan): readonly string[] {
-  const others = voters.filter((voter) => nodes.every(({ id, state }) => id !== voter || state !== 'whole'));
-  const loss = losesNothing
-    ? `No acknowledged write is lost: each was on ${majority(voters.length)} of ${voters.length} disks.`
-    : describeLoss(others);
-  return [...nodes.map(describeDisk), describeBestLog(best.owner.nodeId, best.last, lastTime), loss];
 }
 
 async function report(

@@ -1,8 +1,9 @@
 /** The lines that `recover` and `restore` print both with and without --live. */
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import type { LogEntryId } from '../../store/raft/stored-state.ts';
+import { listMemberIds } from '../../store/raft/quorum.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
+import { idsOf, losesNothing, type PassedOverDisk, type RecoveryPlan } from '../cluster/recovery/plan.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
 import type { SurvivingNodeData } from '../cluster/recovery/survivors.ts';
 
@@ -16,13 +17,33 @@ export function describeDisk({
   return `${id}  ${state}${has}${problem === null ? '' : `: ${problem}`}`;
 }
 
-export function describeBestLog(id: string, { index, term }: LogEntryId, time: number | null): string {
-  const written = time === null ? '' : `, written at ${new Date(time).toISOString()}`;
-  return `${id} has the most data: up to entry ${index} of term ${term}${written}.`;
-}
+const WHY_PASSED_OVER: Readonly<Record<PassedOverDisk['reason'], string>> = {
+  diverged: "its data have diverged from the majority's",
+  'other-store': 'it holds another store',
+  superseded: 'its last entries were never committed, or are from an older term',
+};
 
-export const describeLoss = (lost: readonly string[]): string =>
-  `Later entries that only ${joinWithConjunction(lost)} had are lost. Their number is unknown.`;
+/** Says which disk a recovery continues from, and what is lost. */
+export function describeChoice(plan: RecoveryPlan): readonly string[] {
+  const { best, intact, longer } = plan;
+  if (best === null) return [];
+  const { configuration, disk, id, last, lastTime } = best;
+  const written = lastTime === null ? '' : `, written at ${new Date(lastTime).toISOString()}`;
+  const rank = longer.length === 0 ? 'has the most data' : 'has the best log';
+  const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
+  const warning = `WARNING: the data of ${id} have diverged from the majority's, so some values may be wrong. No other disk can be used. If you have a backup, consider restoring it instead.`;
+  return [
+    `${id} ${rank}: up to entry ${last.index} of term ${last.term}${written}.`,
+    ...longer.map(
+      (other) =>
+        `${other.id} has a longer log, up to entry ${other.lastIndex}. It is not used, because ${WHY_PASSED_OVER[other.reason]}.`,
+    ),
+    ...(disk === 'diverged' ? [warning] : []),
+    losesNothing(plan)
+      ? 'No acknowledged write is lost.'
+      : `Later entries that only ${joinWithConjunction(lost)} had are lost. Their number is unknown.`,
+  ];
+}
 
 export const describeRecovered = ({ from, keys, revision }: Pick<RecoveryResult, 'from' | 'keys' | 'revision'>): string =>
   `recovered ${formatCountWithNoun(keys, 'key')} from ${from}; the revision is ${revision}`;

@@ -127,6 +127,8 @@ export interface ClusterAudit {
   readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
   /** The members' host names, as this machine resolves them. Absent for a local cluster. */
   readonly names?: readonly ResolvedName[] | undefined;
+  /** The nodes at the given URLs that have halted because their cluster was replaced. They need not be members. */
+  readonly replacedNodes?: readonly ReplacedNode[] | undefined;
   /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
@@ -134,6 +136,12 @@ export interface ClusterAudit {
     readonly credentials: readonly CredentialFingerprint[];
     readonly hostNames?: ReadonlyMap<string, readonly string[]>;
   };
+}
+
+export interface ReplacedNode {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly clusterId: string | undefined;
 }
 
 /** The node through whose own folder a cluster was opened. */

@@ -64,6 +64,7 @@ export interface RemoteDriverOptions {
   readonly operatorDir: string | null;
   readonly ownNode?: OwnNode | undefined;
   readonly entryUrls?: readonly string[];
+  readonly findReplacedNodes?: () => Promise<ClusterAudit['replacedNodes']>;
   readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
   /** Resolves with whether the latest attempt to reach a member through another one has connected. */
   readonly awaitRelay?: (id: NodeId) => Promise<boolean>;
@@ -182,12 +183,13 @@ export class NativeDriver implements ClusterDriver {
   readonly audit = async (timeoutMs: number): Promise<ClusterAudit> => {
     const { auditCluster } = await import('./audit.ts');
     await this.#watch.awaitAnswers('all');
-    return auditCluster(
+    const audit = await auditCluster(
       this.#local?.admin ?? this.#remote?.admin ?? this.#client,
       this.#statuses.status,
       timeoutMs,
       this.#remote?.ownNode,
     );
+    return { ...audit, replacedNodes: await this.#remote?.findReplacedNodes?.() };
   };
 
   readonly onStatus = (listener: () => void): (() => void) => this.#statuses.onChange(listener);

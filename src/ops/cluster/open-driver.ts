@@ -19,6 +19,7 @@ import { classifyConnectFailure, describeDialFailure } from '../../store/net/con
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import { recognizePods } from './deployment/pod-names.ts';
+import type { ReplacedNode } from './driver.ts';
 import {
   type ClusterCleanupGuard,
   createConsoleOwnerId,
@@ -84,6 +85,8 @@ export interface ConnectByUrlsOptions {
   readonly operatorDir?: string;
   /** Timeout in milliseconds for the nodes behind the URLs to identify themselves. Default 3,000. */
   readonly timeoutMs?: number;
+  /** The node whose own data the command reads. If its cluster was replaced, that old cluster is opened. */
+  readonly readsNode?: string | undefined;
   /** The cluster as it is opened if no node answers. Default: opening fails then. */
   readonly ifSilent?: { readonly name: string; readonly nodes: readonly MemberAddress[] } | undefined;
 }
@@ -91,7 +94,10 @@ export interface ConnectByUrlsOptions {
 /** Opens a cluster by the operator's folder, or by the folder of one of its nodes. */
 export async function connectByFolder(
   dir: string,
-  { mayBeSilent = false, ...options }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined },
+  {
+    mayBeSilent = false,
+    ...options
+  }: { readonly watch: boolean; readonly mayBeSilent?: boolean | undefined } & Pick<ConnectByUrlsOptions, 'readsNode'>,
 ): Promise<NativeDriver> {
   const { cluster, ...access } = await readFolderAccess(dir);
   const files = access.ownNode === undefined ? operatorFilesOf(dir) : {};
@@ -154,8 +160,10 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const tls = ca === null ? {} : { tls: { ca } };
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const direct = withAdminFallback(asOperator(access.dial, adminToken), adminToken);
-  const responses = await Promise.all(urls.map((url) => identify(direct, { url, token, ca, timeoutMs })));
-  const found = responses.filter((answer) => 'id' in answer);
+  const ask = (url: string): ReturnType<typeof identify> => identify(direct, { url, token, ca, timeoutMs });
+  const responses = await Promise.all(urls.map(ask));
+  const answered = responses.filter((answer) => 'id' in answer);
+  const found = withoutReplaced(answered, options.readsNode);
   const failures = responses.filter((answer) => 'reason' in answer);
   const [first] = found;
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
@@ -164,11 +172,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const { nodes } = start;
   const { operatorDir } = options;
   const deployment = access.deployment ?? recognizePods(first?.members ?? nodes);
-  const lives = found.map(({ life }) => life);
-  const expectedLife =
-    operatorDir === undefined || clusterId === undefined
-      ? undefined
-      : await rememberLife(operatorDir, clusterId, lives, nodes.length, first?.configuredId);
+  const expectedLife = await findExpectedLife(operatorDir, clusterId, found, nodes.length);
   let driver: NativeDriver | undefined;
   const routes = new MemberRoutes({
     dial: direct,
@@ -194,6 +198,11 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
       operatorDir: options.operatorDir ?? null,
       ownNode,
       entryUrls: found.map(({ url }) => url),
+      findReplacedNodes: () =>
+        findReplacedNodes(
+          answered.filter((node) => !found.includes(node)),
+          ask,
+        ),
       routeOf: (id) => routes.routeOf(id),
       awaitRelay: (id) => routes.awaitRelay(id),
     },
@@ -201,6 +210,36 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
     ownsNodes: false,
   });
   return driver;
+}
+
+/** The folder must not learn the life of a cluster that was replaced. */
+async function findExpectedLife(
+  operatorDir: string | undefined,
+  clusterId: string | undefined,
+  found: readonly NodeIdentity[],
+  memberCount: number,
+): Promise<string | undefined> {
+  if (operatorDir === undefined || clusterId === undefined || found.every(isReplaced)) return undefined;
+  const lives = found.map(({ life }) => life);
+  return rememberLife(operatorDir, clusterId, lives, memberCount, found[0]?.configuredId);
+}
+
+const isReplaced = ({ halted }: NodeIdentity): boolean => halted?.recovery === 'replaced-cluster';
+
+/** Leaves out the nodes that have halted because their cluster was replaced, unless no other cluster answers. */
+function withoutReplaced(answered: readonly NodeIdentity[], readsNode: string | undefined): readonly NodeIdentity[] {
+  const wanted = answered.filter((node) => node.id === readsNode && isReplaced(node));
+  if (wanted.length > 0) return wanted;
+  const running = answered.filter((node) => !isReplaced(node)).map(({ clusterId }) => clusterId);
+  return running.length === 0 ? answered : answered.filter(({ clusterId }) => running.includes(clusterId));
+}
+
+/** Asks again, because a console stays open while such a node is stopped or refilled. */
+async function findReplacedNodes(
+  leftOut: readonly NodeIdentity[],
+  ask: (url: string) => ReturnType<typeof identify>,
+): Promise<readonly ReplacedNode[]> {
+  return (await Promise.all(leftOut.map(({ url }) => ask(url)))).filter((answer) => 'id' in answer).filter(isReplaced);
 }
 
 /** States each reason once, with all URLs to which it applies. */

@@ -14,7 +14,7 @@ import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
 import { findEmptyMembers } from './diagnosis/empty-members.ts';
-import { findHalts } from './diagnosis/halts.ts';
+import { findHalts, isInOldCluster } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
 import { addAddresses, findLostNames } from './diagnosis/names.ts';
@@ -53,11 +53,11 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   if (empty !== null) return [empty];
   const credentials = findCredentialProblems(status, audit, context.wall);
   const refused = credentials.flatMap(({ nodes }) => nodes);
-  const known = [...findHalts(status), ...findReportedByPeers(status)];
+  const known = [...findHalts(status, audit), ...findReportedByPeers(status)];
   // A member that is down beside its copy, or was refilled long ago, still needs its own finding.
   const isExplained = (id: string): boolean =>
     known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
-    status.nodes.some((node) => node.id === id && node.state === 'up');
+    status.nodes.some((node) => node.id === id && (node.state === 'up' || isInOldCluster(node)));
   const displaced = findDisplacedNodes(status);
   const unreachable = findUnreachableNodes(status, [
     ...refused,

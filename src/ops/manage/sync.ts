@@ -20,7 +20,7 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
   if (urls.some((url) => !url.startsWith('wss://')))
     throw new UsageError("sync sends the folder's tokens only over TLS", { next: 'write --url wss://HOST:PORT' });
   const live = flags.offline
-    ? { access: await readConnectionConfig(dir), statuses: [] }
+    ? { access: await readConnectionConfig(dir), runningClusterId: undefined, statuses: [] }
     : await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]), urls);
   const learners = live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
   const { access, notes, write } = await planFolderUpdate(dir, live.access, {
@@ -29,14 +29,15 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
     learners,
   });
   await write();
+  const { runningClusterId } = live;
   const { quotaBytes } = access.settings;
   const quota = quotaBytes === undefined ? 'no quota' : `quota ${formatByteSize(quotaBytes)}`;
   const lines = [
-    `${dir} ${flags.offline ? 'was updated without asking the nodes' : 'is up to date'}: cluster ${access.clusterId}, ${quota}`,
+    `${dir} ${flags.offline ? 'was updated without asking the nodes' : 'is up to date'}: cluster ${runningClusterId ?? access.clusterId}, ${quota}`,
     ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
     ...notes,
   ];
-  await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir), notes });
+  await printLinesOrJson(io, globals, lines, { ...access, runningClusterId, dir: resolve(dir), notes });
   return 0;
 }
 

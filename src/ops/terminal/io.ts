@@ -32,6 +32,8 @@ export interface CliDriverOptions {
   readonly isReadOnly?: boolean;
   /** Whether the folder of `init` opens its cluster even if no node answers. Default false. */
   readonly mayBeSilent?: boolean;
+  /** The node whose own data the command reads, even if a restore or a recovery has replaced its cluster. */
+  readonly readsNode?: string | undefined;
 }
 
 export interface CliIo {
@@ -90,18 +92,19 @@ async function openTarget(target: ClusterTarget, options: CliDriverOptions): Pro
 async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
   if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
   const { connectByFolder, connectByUrls } = await import('../cluster/open-driver.ts');
+  const { mayBeSilent, readsNode, watch } = options;
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
     if (target.tokenFile === null)
       throw new UsageError('a token is required to connect by URL', { next: 'add --token-file FILE' });
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
-    return connectByUrls(target.urls, target.tokenFile, { watch: options.watch, ...caFile });
+    return connectByUrls(target.urls, target.tokenFile, { watch, readsNode, ...caFile });
   }
-  if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch: options.watch, mayBeSilent: options.mayBeSilent });
+  if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
   const home = target.home === null ? {} : { home: target.home };
   const { isInNodeFolder } = await import('../cluster/files/find-cluster.ts');
   if (options.ownsNodes !== true && target.named?.cluster === null && isInNodeFolder({ ...home, name: target.cluster }))
-    return connectByFolder('.', { watch: options.watch, mayBeSilent: options.mayBeSilent });
+    return connectByFolder('.', { watch, mayBeSilent, readsNode });
   const { openAnyLocalCluster } = await import('./open-local.ts');
   return openAnyLocalCluster(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
 }

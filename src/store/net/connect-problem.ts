@@ -60,6 +60,13 @@ export function classifyConnectFailure(text: string): ConnectFailureCause {
   return (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ?? 'other';
 }
 
+const REPLACED = 'which a restore or a recovery has replaced';
+
+export const describeReplacedNode = (clusterId: string | undefined): string =>
+  `it is halted in the old cluster ${clusterId}, ${REPLACED}`;
+
+export const isReplacedFailure = (failure: string | undefined): boolean => failure?.includes(REPLACED) === true;
+
 const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
 
 /** Whether a connection failed because nothing came back, as opposed to a response that ended it. */

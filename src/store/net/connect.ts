@@ -7,9 +7,15 @@ import { type Clock, realClock } from '../../base/clock.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
+import { createCertificateVerifier, describeConnectError, describeReplacedNode } from './connect-problem.ts';
 import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
-import { CLIENT_FEATURE_HEADERS, LIMIT_HEADER, rememberConnectionFeatures } from './rpc/connection-features.ts';
+import {
+  CLIENT_FEATURE_HEADERS,
+  CLUSTER_HEADER,
+  LIMIT_HEADER,
+  REPLACED_HEADER,
+  rememberConnectionFeatures,
+} from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
 import type { FrameSocket } from './socket.ts';
@@ -94,7 +100,8 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       const end = (reason?: string): void => {
         request.destroy();
         settled();
-        reject(relayError(url, response) ?? refusalError(url, status, response.headers[LIMIT_HEADER]?.toString(), reason));
+        const limit = response.headers[LIMIT_HEADER]?.toString();
+        reject(relayError(url, response) ?? replacedError(url, response.headers) ?? refusalError(url, status, limit, reason));
       };
       if (status !== FORBIDDEN) end();
       else if (onRefused !== undefined)
@@ -147,6 +154,12 @@ export function relayError(
   if (failure !== undefined)
     return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${failure}`, reason: RELAY_FAILED });
   return statusCode === NOT_FOUND ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY }) : null;
+}
+
+/** The error for a handshake that a node of a replaced cluster has refused; null for any other refusal. */
+export function replacedError(url: string, headers: IncomingHttpHeaders): RpcError | null {
+  if (headers[REPLACED_HEADER] === undefined) return null;
+  return unreachableNode(url, describeReplacedNode(headers[CLUSTER_HEADER]?.toString().slice(0, MAX_REASON_LENGTH)));
 }
 
 const KIND_BY_STATUS: ReadonlyMap<number, ErrorKind> = new Map([

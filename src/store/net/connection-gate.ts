@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import type { VoterList } from '../raft/member-list.ts';
 import { OPERATOR_HEADER } from './clients/client-name.ts';
+import { describeReplacedNode } from './connect-problem.ts';
 import {
   type AccessToken,
   type AuthenticatedCaller,
@@ -17,7 +18,7 @@ import {
 } from './handshake-authenticator.ts';
 import { DISK_HEADERS } from './peers/disk-messages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
-import { CLUSTER_HEADER, LIMIT_HEADER, SERVER_FEATURE_HEADERS } from './rpc/connection-features.ts';
+import { CLUSTER_HEADER, LIMIT_HEADER, REPLACED_HEADER, SERVER_FEATURE_HEADERS } from './rpc/connection-features.ts';
 import type { NetworkLogger } from './rpc/rpc-handler.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -35,6 +36,8 @@ export interface ConnectionGateOptions extends HandshakeAuthConfig {
   readonly onOtherCluster?: (successor: unknown) => Headers;
   /** Judges the disk of an authenticated member. Returns null to admit it. */
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
+  /** Whether the node is halted because a restore or a recovery has replaced its cluster. */
+  readonly isReplaced?: () => boolean;
 }
 
 export type GateVerdict =
@@ -71,7 +74,12 @@ export class ConnectionGate {
 
   /** The headers of the response to a client or an admin that is accepted. */
   get clientHeaders(): Headers {
-    return { ...SERVER_FEATURE_HEADERS, [CLUSTER_HEADER]: this.#options.clusterId };
+    return { ...SERVER_FEATURE_HEADERS, ...this.#clusterHeaders };
+  }
+
+  get #clusterHeaders(): Headers {
+    const { clusterId, isReplaced } = this.#options;
+    return { [CLUSTER_HEADER]: clusterId, ...(isReplaced?.() === true && { [REPLACED_HEADER]: '1' }) };
   }
 
   judge(request: HandshakeRequest, { isClosing, takePlace }: PortState): GateVerdict {
@@ -96,7 +104,14 @@ export class ConnectionGate {
       };
     }
     if (isClosing) return { ok: false, status: 503, hint: 'the node is shutting down', headers: { 'Retry-After': '1' } };
-    const { identity } = verdict;
+    return this.#admit(request, verdict.identity, takePlace);
+  }
+
+  #admit(request: HandshakeRequest, identity: AuthenticatedCaller, takePlace: PortState['takePlace']): GateVerdict {
+    const { authenticator } = this;
+    // A client that was connected to two clusters would refuse both. Clients of every release pass over a node after a 503.
+    if (identity.role === 'client' && this.#options.isReplaced?.() === true)
+      return { ok: false, status: 503, hint: describeReplacedNode(this.#options.clusterId), headers: this.#clusterHeaders };
     const isForwarder = authenticator.roleOf(`Bearer ${request.headers[FORWARDER_HEADER] ?? ''}`) === 'peer';
     const isOperator = authenticator.roleOf(`Bearer ${request.headers[OPERATOR_HEADER] ?? ''}`) === 'admin';
     const full = takePlace(isForwarder ? 'peer' : identity.role);

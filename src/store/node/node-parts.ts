@@ -45,6 +45,8 @@ export class NodeParts {
       server: () => this.#server,
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => this.#publisher.raft(event),
+      // A client that has connected before the halt sees two clusters for as long as that connection is open.
+      onReplaced: () => this.#clientSide.served.close(),
     });
     const parts = this.#serviceOptions(startedAt);
     this.#readStatus = this.#createStatusReader(parts);

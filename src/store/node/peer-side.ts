@@ -10,6 +10,7 @@ import { PeerTransport } from '../net/peers/peer-transport.ts';
 import type { FrameSocket } from '../net/socket.ts';
 import type { RaftEvent, RaftMessage } from '../raft/messages.ts';
 import type { GrowthGuard } from '../replica/growth-guard.ts';
+import type { Halt } from '../replica/halt.ts';
 import type { ReplicaOptions } from '../replica/options.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { Replica } from '../replica/replica.ts';
@@ -44,12 +45,14 @@ interface PeerSideCallbacks {
   /** Called when the store has a new revision, or the guard has changed whether the node serves. */
   readonly onChange: () => void;
   readonly onEvent: (event: RaftEvent) => void;
+  /** Called when the node halts because a restore or a recovery has replaced its cluster. */
+  readonly onReplaced: () => void;
 }
 
 type PeerServerOptions = ReturnType<PeerMembership['serverOptions']> &
   Pick<
     Parameters<NodeHost['listen']>[0],
-    'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'onOtherCluster' | 'leases' | 'memberUrl'
+    'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'onOtherCluster' | 'isReplaced' | 'leases' | 'memberUrl'
   >;
 
 /**
@@ -126,6 +129,7 @@ export class PeerSide {
         this.recovery.onSuccessor(successor);
         return this.recovery.headers();
       },
+      isReplaced: () => this.replica.halted?.recovery === 'replaced-cluster',
       judgeDisk: (peer, route) => this.guard.judge(peer, route),
       leases: config.leaseReads === true,
       memberUrl: (member) => this.#memberUrl(member),
@@ -309,10 +313,15 @@ export class PeerSide {
       halted:
         opened.ownDisk.halt ?? (this.#context.hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
       onCommit: () => this.guard.committed(),
-      onHalt: (halt) => this.guard.halted(halt),
+      onHalt: (halt) => this.#onHalt(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
     };
     return new Replica(probe?.adjustReplica(options) ?? options);
+  }
+
+  #onHalt(halt: Halt): void {
+    this.guard.halted(halt);
+    if (halt.recovery === 'replaced-cluster') this.#callbacks.onReplaced();
   }
 
   /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */

@@ -15,7 +15,7 @@ export interface Halt {
   readonly peer?: NodeId | undefined;
   /** Where `peer` last saw the member's current disk, if that is not this node's address. */
   readonly address?: string | undefined;
-  /** This node's commit index when it found the conflict. */
+  /** This node's commit index when it found the conflict. It has applied the later entries too. */
   readonly index?: LogIndex | undefined;
 }
 
@@ -51,7 +51,7 @@ export function describeHalt(id: string, { cause, recovery, file, peer, address,
     case 'replaced-cluster':
       return (
         `${id} does not serve: its data are from before the restore or recovery in which ${peer} took part. They are intact, and ` +
-        `${backup} saves them, given only this node's --url. Restart ${id} with an empty data folder, or stop it if it was removed. ` +
+        `${backup} saves them, given the admin token and this node's address. Restart ${id} with an empty data folder, or stop it if it was removed. ` +
         'If the new cluster has lost its majority, run raftkv-tui recover --live'
       );
     case 'log-conflict':

@@ -468,10 +468,11 @@ export class Replica {
   }
 
   #withdraw(halt: Halt): void {
-    this.#halted = halt;
+    const isReplaced = halt.recovery === 'replaced-cluster';
+    this.#halted = isReplaced ? { ...halt, index: halt.index ?? this.#core.commitIndex } : halt;
     // After a log conflict, the entire log is applied for the backup. The stored commit index lags, so the last acknowledged
     // writes may be beyond it, and no other node has them.
-    const appliesAll = halt.cause === 'log-conflict' && halt.recovery === undefined;
+    const appliesAll = halt.cause === 'log-conflict' && halt.recovery !== 'left-cluster';
     this.#core.step(this.#options.clock.now(), { type: 'halted', appliesAll });
     this.leases.setLeadership(null);
     this.#endWork('NOT_LEADER');

@@ -1,49 +1,40 @@
 /**
- * One seed of `recover --live` and `restore --live`. Disks are lost, perhaps during a member change. Operators then race through
- * partitions, crashes and disk errors, and are interrupted. After that, one repeated command must bring everything back.
+ * One seed of `recover --live` or `restore --live`. Disks are lost, perhaps during a member change, and programs keep writing.
+ * Operators then race through partitions, crashes and disk errors, or are interrupted after every step. After that, one repeated
+ * command must bring everything back, and another must change nothing. Old machines boot later, and must stop no client.
  */
-import { asNodeId, asRevision, asWallClockTime } from '../../../src/base/brand.ts';
+import { asNodeId } from '../../../src/base/brand.ts';
 import { sleep } from '../../../src/base/clock.ts';
-import { ClusterError } from '../../../src/base/cluster-error.ts';
+import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection } from '../../../src/client/connection.ts';
-import { SIM_CLUSTER_ID } from '../../../src/lab/sim/machine/host.ts';
 import { createSimNodeIds, simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import type { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
-import { type LiveOptions, recoverLive } from '../../../src/ops/cluster/recovery/live-recovery.ts';
-import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
 import { listMemberIds } from '../../../src/store/raft/quorum.ts';
-import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 import { parseRpcResult } from '../../../src/store/wire/check.ts';
+import { BACKUP_KEYS, type Command, operate } from './operator.ts';
 import { type Machine, World } from './world.ts';
 
-const BACKUP_KEYS = ['backup/a', 'backup/b', 'backup/c'];
 /** No old cluster of a run reaches this revision, and every new one begins above it. */
 const NEW_REVISIONS = 1_000_000;
 
 const LAST_ATTEMPT_MS = 30_000;
-
-const readBackup: NonNullable<LiveOptions['readBackup']> = async (send) => {
-  const revision = asRevision(7);
-  const encoder = new BackupEncoder(revision, asWallClockTime(1));
-  await send(encoder.begin());
-  await send(
-    encoder.add(BACKUP_KEYS.map((key) => ({ key, value: 'v', createRevision: revision, modRevision: revision, version: 1 }))),
-  );
-  const { bytes, keysHash } = encoder.end();
-  await send(bytes);
-  return keysHash;
-};
+/** More calls than a command makes. */
+const ALL_CALLS = 100;
 
 const has = ({ replica }: Machine, key: string): boolean => replica?.machine.get(key) != null;
 const isInNewCluster = ({ replica }: Machine): boolean => (replica?.machine.revision ?? 0) > NEW_REVISIONS;
 
 export class RecoveryRun {
   readonly world: World;
-  readonly #isRestore: boolean;
+  /** A `restore` becomes a `replace` once the operator has followed its advice. */
+  #command: Command;
   /** The acknowledged keys that must be there at the end. */
   #keys: string[] = [];
+  /** Those among them that the old cluster has acknowledged. `--replace` gives them up. */
+  readonly #oldKeys = new Set<string>();
   #highestRevision = 0;
-  #writesToOldCluster = true;
+  /** When the programs begin to write to the store that has started from empty disks. Until then, they expect the lost one. */
+  #writesFrom = 0;
   #attempts = 0;
   #operators = 0;
   #hasRestored = false;
@@ -51,7 +42,7 @@ export class RecoveryRun {
 
   constructor(seed: number) {
     this.world = new World(seed);
-    this.#isRestore = this.world.chance(0.5);
+    this.#command = this.world.pick(['recover', 'recover', 'restore', 'restore', 'replace']);
   }
 
   /** Resolves with whether a new cluster has begun. Rejects with the violated invariant. */
@@ -60,11 +51,14 @@ export class RecoveryRun {
     const ids = createSimNodeIds(world.pick([1, 2, 3, 3, 3, 4, 4, 5]));
     for (const id of ids) void this.#write(world.add(id, ids, false));
     await world.until('the first writes succeed', () => this.#keys.length > 2 && this.#serving.length === ids.length);
-    await (this.#isRestore ? this.#loseAll() : this.#loseMost());
-    for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
+    if (this.#command === 'recover') await this.#loseMost();
+    else await (this.#command === 'restore' ? this.#loseAll() : this.#loseOne());
+    if (world.chance(0.25)) await this.#interruptEveryStep();
+    else for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
     await this.#finish();
     const isNew = this.#serving.some(isInNewCluster);
     if (isNew) await this.#continue();
+    await this.#expectNewClients();
     return isNew;
   }
 
@@ -98,7 +92,7 @@ export class RecoveryRun {
       await sleep(program.clock, world.random.integer(50, 900));
       world.demand(new Set(BACKUP_KEYS.map((key) => has(machine, key))).size === 1, 'no node has half a restore');
       if (connection?.open !== true) connection = await world.connect(program).catch(() => null);
-      if (connection === null || (connection.clusterId === SIM_CLUSTER_ID && !this.#writesToOldCluster)) continue;
+      if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom)) continue;
       const [key, before, keys] = [`${machine.id}/${count}`, this.#highestRevision, this.#keys];
       const reply = await connection.request('kv.put', { key, value: 'v', deadlineMs: 500 }, 1_000).catch(() => null);
       // A write that overlaps the loss of the disks may be lost with them.
@@ -107,6 +101,7 @@ export class RecoveryRun {
       world.demand(revision > before, 'only one cluster serves, and its revisions rise');
       this.#highestRevision = Math.max(this.#highestRevision, revision);
       keys.push(key);
+      if (revision < NEW_REVISIONS) this.#oldKeys.add(key);
     }
   }
 
@@ -123,13 +118,23 @@ export class RecoveryRun {
 
   async #loseAll(): Promise<void> {
     const { world } = this;
-    this.#writesToOldCluster = false;
+    // The first write to the empty cluster may come before the restore, during it, or too late.
+    const waitMs = world.pick([500, 4_000, 4_000]);
+    this.#writesFrom = world.queue.now + waitMs + world.pick([-500, 0, 200, 2_000, 60_000]);
     for (const machine of world.machines) this.#lostVolumes.set(machine, machine.mount());
     this.#keys = [];
     this.#highestRevision = 0;
-    await world.pass(world.pick([500, 4_000, 4_000]));
-    // A program may write to the empty cluster while the restore is under way.
-    this.#writesToOldCluster = world.chance(0.2);
+    await world.pass(waitMs);
+  }
+
+  /** The others continue to serve the store that is to be replaced. */
+  async #loseOne(): Promise<void> {
+    const { world } = this;
+    if (world.machines.length < 3) return;
+    const machine = world.pick(world.machines);
+    machine.isDestroyed = world.chance(0.5);
+    this.#lostVolumes.set(machine, machine.mount());
+    await world.pass(1_500);
   }
 
   async #loseMost(): Promise<void> {
@@ -174,49 +179,37 @@ export class RecoveryRun {
     }
     for (const place of [side, otherSide].filter(({ length }) => length > 0)) {
       const lifetimeMs = world.chance(0.3) ? random.integer(20, 700) : 7_000;
-      void this.#operate(world.pick(place), this.#isRestore, lifetimeMs);
+      void this.#operate(world.pick(place), this.#command, lifetimeMs);
       await world.pass(random.integer(0, world.pick([20, 500])));
     }
     await world.until('the operators are done', () => this.#operators === 0);
     await world.pass(700);
   }
 
+  async #interruptEveryStep(): Promise<void> {
+    for (let maxCalls = 1; maxCalls < ALL_CALLS; maxCalls += 1)
+      if ((await this.#repeat(this.#command, maxCalls)) !== 'interrupted') return;
+  }
+
   /** Runs the command on a machine, and interrupts it after `lifetimeMs`. Resolves with what it has said. */
-  async #operate({ id }: Machine, isRestore: boolean, lifetimeMs: number): Promise<string> {
+  async #operate({ id }: Machine, command: Command, lifetimeMs: number, maxCalls = ALL_CALLS): Promise<string> {
     const { world } = this;
-    const program = world.spawn(id);
-    const calls = new MemberCalls(world.accessOf(program), program.clock);
     this.#attempts += 1;
     this.#operators += 1;
-    const name = `${isRestore ? 'restore' : 'recover'} ${this.#attempts} on ${id}`;
-    const options: LiveOptions = {
-      calls,
-      clock: program.clock,
-      attempt: String(this.#attempts).padStart(32, 'f'),
-      destroyed: world.machines.filter(({ isDestroyed }) => isDestroyed).map((machine) => machine.id),
-      ...(isRestore && { readBackup }),
-      confirm: () => sleep(program.clock, world.random.integer(0, world.pick([10, 400]))).then(() => true),
-      onProgress: (text) => {
-        world.note(`${name}: ${text}`);
-        const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
-        if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4))
-          world.queue.after(10, () => this.#cutOff(founder));
-      },
+    const onProgress = (text: string): void => {
+      const founder = this.#alive.find((machine) => text.startsWith(`${machine.id} is writing`));
+      if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4))
+        world.queue.after(10, () => this.#cutOff(founder));
     };
-    const command = async (): Promise<string> => {
-      try {
-        await recoverLive(options, await calls.survey());
-        this.#hasRestored ||= isRestore;
-        return 'done';
-      } catch (error) {
-        if (!(error instanceof ClusterError)) world.queue.fail(error);
-        return String(error);
-      }
-    };
-    const said = await Promise.race([command(), sleep(program.clock, lifetimeMs).then(() => 'interrupted')]);
-    world.note(`${name}: ${said}`);
-    world.kill(program);
+    const said = await operate(world, { command, number: this.#attempts, machine: id, lifetimeMs, maxCalls, onProgress });
+    this.#hasRestored ||= command !== 'recover' && said.endsWith('done');
     this.#operators -= 1;
+    return said;
+  }
+
+  async #repeat(command: Command, maxCalls = ALL_CALLS): Promise<string> {
+    const said = this.#operate(this.world.pick(this.#alive), command, LAST_ATTEMPT_MS, maxCalls);
+    await this.world.until('the command ends', () => this.#operators === 0);
     return said;
   }
 
@@ -224,10 +217,10 @@ export class RecoveryRun {
   #cutOff(founder: Machine): void {
     this.world.partition([founder]);
     const other = this.#alive.find((machine) => machine !== founder);
-    if (other !== undefined) void this.#operate(other, this.#isRestore, 7_000);
+    if (other !== undefined) void this.#operate(other, this.#command, 7_000);
   }
 
-  async #finish(): Promise<void> {
+  async #finish(first: Command = this.#command): Promise<void> {
     const { world } = this;
     world.heal();
     for (const machine of world.machines) {
@@ -238,23 +231,27 @@ export class RecoveryRun {
     await world.until('the operators are done', () => this.#operators === 0);
     world.heal();
     await world.pass(3_000);
-    const repeat = async (isRestore: boolean): Promise<string> => {
-      const said = this.#operate(world.pick(this.#alive), isRestore, LAST_ATTEMPT_MS);
-      await world.until('the command ends', () => this.#operators === 0);
-      return said;
-    };
-    let said = await repeat(this.#isRestore);
-    if (said.includes('is not empty')) said = await repeat(false);
-    world.demand(/^done$|needs no recovery/.test(said), `a repeated command succeeds, but it says: ${said}`);
+    let command = first;
+    let said = await this.#repeat(command);
+    if (said.includes('is not empty')) {
+      command = world.pick(['recover', 'replace']);
+      this.#command = command;
+      said = await this.#repeat(command);
+    }
+    world.demand(/done$|needs no recovery/.test(said), `a repeated command succeeds, but it says: ${said}`);
+    await this.#expectAllKeys();
+    const again = await this.#repeat(command === 'recover' ? command : world.pick(['restore', 'replace']));
+    world.demand(/^already done$|needs no recovery/.test(again), `a command that has succeeded is recognized, but: ${again}`);
     await this.#expectAllKeys();
   }
 
   async #expectAllKeys(): Promise<void> {
     const { world } = this;
     const count = this.#keys.length;
-    this.#writesToOldCluster = true;
+    this.#writesFrom = 0;
     await world.until('writes succeed', () => this.#keys.length > count && this.#leader !== undefined);
-    const keys = [...(this.#hasRestored ? BACKUP_KEYS : []), ...this.#keys];
+    const kept = this.#keys.filter((key) => this.#command !== 'replace' || !this.#oldKeys.has(key));
+    const keys = [...(this.#hasRestored ? BACKUP_KEYS : []), ...kept];
     // The old cluster does not fill an empty disk while a member is silent.
     const holders = (): readonly Machine[] => (this.#leader && !isInNewCluster(this.#leader) ? [this.#leader] : this.#serving);
     await world.until('all members serve', () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')));
@@ -274,11 +271,9 @@ export class RecoveryRun {
       this.#keys = this.#keys.filter((key) => has(keeper, key));
       for (const machine of others) machine.mount(this.#lostVolumes.get(machine));
       await world.pass(4_000);
-      await this.#finish();
+      await this.#finish('recover');
     } else if (returning !== undefined && voters > 2) {
-      returning.mount(this.#lostVolumes.get(returning));
-      await world.pass(2_000);
-      world.demand(!isInNewCluster(returning), 'a node with an old log does not join');
+      await this.#bootOldMachine(returning);
       returning.mount();
       if (voters > 4) world.pick(members).mount();
     } else {
@@ -287,5 +282,46 @@ export class RecoveryRun {
       await world.until('the new member serves', () => this.#serving.includes(added));
     }
     await this.#expectAllKeys();
+    const removed = world.machines.find(({ isDestroyed }) => isDestroyed);
+    if (removed !== undefined) await this.#bootOldMachine(removed);
+  }
+
+  /** Neither a client that has met the machine before it halted, nor a new one, may be stopped by it. */
+  async #bootOldMachine(machine: Machine): Promise<void> {
+    const { world } = this;
+    machine.isDestroyed = false;
+    machine.mount(this.#lostVolumes.get(machine));
+    await world.until('the old machine runs', () => machine.replica !== null);
+    const program = world.spawn(machine.id);
+    const early = world.openClient(program, 'client');
+    early.put('early', 'v').catch(() => {});
+    await world.pass(2_000);
+    world.demand(!isInNewCluster(machine), 'a node with an old log does not join');
+    await this.#expectWrite(early);
+    world.kill(program);
+    await this.#expectNewClients();
+  }
+
+  async #expectNewClients(): Promise<void> {
+    for (const role of ['client', 'admin'] as const) {
+      const program = this.world.spawn(this.world.pick(this.#alive).id);
+      await this.#expectWrite(this.world.openClient(program, role));
+      this.world.kill(program);
+    }
+  }
+
+  async #expectWrite(client: ClusterClient): Promise<void> {
+    const before = this.#highestRevision;
+    let outcome: string | undefined;
+    client.put('visitor', 'v', { deadlineMs: 10_000 }).then(
+      ({ revision }) => {
+        outcome = revision > before ? 'written' : `the old revision ${revision}`;
+      },
+      (error: unknown) => {
+        outcome = String(error);
+      },
+    );
+    await this.world.until('a client has its answer', () => outcome !== undefined);
+    if (outcome !== 'written') throw new Error(`a client reaches the serving cluster, but it gets: ${outcome}`);
   }
 }

@@ -5,6 +5,7 @@
 
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
+import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeConnection } from '../../../src/client/connection.ts';
 import { createNodeDialer } from '../../../src/client/dial.ts';
 import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
@@ -87,6 +88,17 @@ export class World {
   connect(program: SimProcess): Promise<NodeConnection> {
     const { adminToken: token, ca, dial } = this.accessOf(program);
     return dial({ url: simUrlOf(program.machine), token, ca, timeoutMs: 1_000, onNotification: () => {}, onClose: () => {} });
+  }
+
+  /** A program that knows every machine, and not which cluster it wants. */
+  openClient(program: SimProcess, role: 'client' | 'admin'): ClusterClient {
+    const random = this.random.fork(String(this.random.next()));
+    return new ClusterClient({
+      endpoints: this.machines.map(({ id }) => simUrlOf(id)),
+      token: SIM_TOKENS[role],
+      dial: this.accessOf(program).dial,
+      runtime: { clock: program.clock, random: () => random.next(), warn: () => {} },
+    });
   }
 
   partition(side: readonly Machine[]): void {

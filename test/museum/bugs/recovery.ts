@@ -14,9 +14,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     name: 'recovery-takes-the-shortest-log',
     title: 'A recovery continues from a survivor that had fallen behind',
     source: 'decision 13: why that log',
-    edits: [
-      { file: 'ops/cluster/recovery/live-plan.ts', find: 'hasMore(logOf(b), logOf(a))', replace: 'hasMore(logOf(a), logOf(b))' },
-    ],
+    edits: [{ file: 'ops/cluster/recovery/plan.ts', find: 'hasMore(b, a)', replace: 'hasMore(a, b)' }],
     caught: BY_SEEDS,
   },
   {

@@ -1,15 +1,21 @@
 /** The commands with --live, on real nodes in this process. test/lab/recovery has the races and the crashes. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { Readable } from 'node:stream';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { realClock } from '../../../src/base/clock.ts';
 import { RpcError } from '../../../src/base/errors.ts';
+import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import type { NodeDialer } from '../../../src/client/connection.ts';
 import { dialNode } from '../../../src/client/dial.ts';
+import { loadBackupFile } from '../../../src/ops/backup/backup-file.ts';
 import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
+import { readStoppedNodeData } from '../../../src/ops/cluster/recovery/stopped-node.ts';
+import { replayLog } from '../../../src/ops/cluster/recovery/survivors.ts';
 import { checkDataFolder } from '../../../src/store/node/check/data-folder.ts';
 import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
+import { DIVERGENCE_FILE } from '../../../src/store/node/data/divergence-file.ts';
 import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 import { cli } from '../../cli/fake-io.ts';
 import {
@@ -18,6 +24,7 @@ import {
   configure,
   create,
   has,
+  lead,
   put,
   reaches,
   root,
@@ -90,7 +97,93 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('restore', file, '--yes')).out).toContain('an earlier run');
   expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
   await put('n1', 'later');
-  expect((await live('restore', file, '--yes')).err).toContain('n1 has 2 keys');
+  for (const flags of [[], ['--replace']])
+    expect((await live('restore', file, '--yes', ...flags)).out).toMatch(/^already restored 1 key.*kept: +1 later change\n/s);
+  await has('n1', 'later');
+  expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
+  for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
+  expect((await live('restore', file, '--yes')).out).toMatch(/^restored 1 key/);
+});
+
+it('replaces a store that has keys only with --replace, and keeps its data', async () => {
+  await create(['n1']);
+  await put('n1', 'old');
+  const file = writeBackup('saved');
+  expect((await live('restore', file, '--replace')).err).toMatch(/REPLACES the 1 key .*--yes/s);
+  const advice = /run: raftkv-tui (.*)/.exec((await live('restore', file, '--yes')).err)?.[1] ?? '';
+  const { members, revision } = JSON.parse((await cli([...advice.split(' '), '--json'])).out);
+  expect(await call('n1', 'kv.range')).toMatchObject({ kvs: [{ key: 'saved' }], revision });
+  expect(revision).toBeGreaterThan(7);
+  expect(replayLog(await readStoppedNodeData(members[0].keptIn)).get('old')).not.toBeNull();
+});
+
+describe('a write during a restore', () => {
+  /** Lets a program write just before the command's first call of `method`. */
+  function writeBefore(method: string): void {
+    const original = MemberCalls.prototype.call;
+    const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(this: MemberCalls, ...args) {
+      if (args[1] === method) {
+        spy.mockRestore();
+        await put('n1', 'heartbeat');
+      }
+      return original.apply(this, args);
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
+
+  it('is noticed before any node leaves', async () => {
+    await create(['n1']);
+    writeBefore('recovery.upload');
+    expect((await live('restore', writeBackup('saved'), '--yes')).err).toContain('Nothing was changed: the deployment is not');
+    await put('n1', 'later');
+  });
+
+  it('that comes later still is followed by the line that finishes the work', async () => {
+    await create(['n1']);
+    writeBefore('recovery.leave');
+    const { err } = await live('restore', writeBackup('saved'), '--yes');
+    expect(err).toMatch(/do not serve.*recover --live --url/s);
+    expect((await cli(/run: raftkv-tui (restore .*)/.exec(err)?.[1]?.split(' ') ?? [])).exit).toBe(0);
+    await has('n1', 'saved');
+  });
+});
+
+it('recovers from a diverged node with a warning if no other is left', async () => {
+  await create(['n1', 'n2']);
+  await put('n1', 'precious');
+  await has('n1', 'precious');
+  await stop('n1', 'n2');
+  writeFileSync(join(data('n1'), DIVERGENCE_FILE), '{}');
+  await start('n1');
+  expect((await live('recover', '--destroyed', 'n2', '--yes')).err).toContain('WARNING: the data of n1 have diverged');
+  await has('n1', 'precious');
+});
+
+it('passes over a machine that returns after a recovery, reports it, and saves the end of its log', async () => {
+  await create(THREE);
+  await lead('n2');
+  await stop('n1');
+  await put('n2', 'order');
+  await stop('n2', 'n3');
+  await start('n1');
+  expect((await live('recover', '--destroyed', 'n2,n3', '--yes')).exit).toBe(0);
+  await start('n2');
+  await reaches('n2', { halted: { recovery: 'replaced-cluster' } });
+
+  const endpoints = ['n2', 'n1'].map(urlOf);
+  for (const role of ['client', 'admin']) {
+    const client = new ClusterClient({ endpoints, token: tokenOf(role), dial: dialNode });
+    await client.put(role, 'v').finally(() => client.close());
+  }
+  const to = { url: urlOf('n2'), token: tokenOf('client'), ca: null, timeoutMs: 5_000, onNotification() {}, onClose() {} };
+  await expect(dialNode(to)).rejects.toThrow(`it is halted in the old cluster ${CLUSTER}`);
+
+  const both = (...words: readonly string[]) =>
+    cli([...words, '--url', urlOf('n1'), '--url', urlOf('n2'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
+  expect((await both('doctor')).out).toMatch(/n2 does not serve: its data are from before.*old cluster a{32}.*n1 is in the new/s);
+  const rescue = join(root, 'rescue');
+  expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(/includes .* that may never have been committed/);
+  expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
 });
 
 it('warns of a backup that fills the quota', async () => {
@@ -167,6 +260,7 @@ it('does not take a node of an older release for a silent one', async () => {
 it.each([
   ['recover --cluster ./prod', 'add --live'],
   ['recover --empty', '--empty needs --live'],
+  ['restore file --replace', '--replace needs --live'],
   ['recover --live --empty --destroyed n1', 'leave out --destroyed'],
   ['recover --destroyed n1', '--destroyed needs --live'],
   ['recover --live --cluster demo', 'leave out --live'],

@@ -5,6 +5,7 @@ import {
   handshakeHeadersOf,
   refusalError,
   relayError,
+  replacedError,
   unreachableNode,
   type WebSocketDialOptions,
 } from '../../../store/net/connect.ts';
@@ -217,7 +218,11 @@ function requestOf(machine: string, { host, pathname }: URL, options: WebSocketD
 function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict & { readonly ok: false }) | null): Error {
   if (refusal === null) return unreachableNode(url, describeConnectError(url, NOTHING_LISTENS));
   if (refusal.status === FORBIDDEN) onRefused?.(refusal.hint, refusal.headers);
-  return relayError(url, { headers: refusal.headers, statusCode: refusal.status }) ?? refusalError(url, refusal.status);
+  return (
+    relayError(url, { headers: refusal.headers, statusCode: refusal.status }) ??
+    replacedError(url, refusal.headers) ??
+    refusalError(url, refusal.status)
+  );
 }
 
 export const NOTHING_LISTENS = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });

@@ -3,7 +3,7 @@
  * An update is planned first, so that a missing file stops a command before it changes the cluster. Writing it twice is harmless.
  */
 import { constants, existsSync } from 'node:fs';
-import { access as checkAccess, mkdir, readdir, rename } from 'node:fs/promises';
+import { access as checkAccess, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
@@ -14,6 +14,7 @@ import type { MemberStatus } from '../../../store/replica/status.ts';
 import { deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
 import { assertPodsFit } from '../deployment/kubernetes.ts';
 import type { Deployment } from '../deployment/platform.ts';
+import { moveDataAside } from '../recovery/replace-data.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
 import { applySettings, type FolderSettings, readFolderSettings } from './folder-settings.ts';
@@ -26,7 +27,7 @@ import {
   operatorFolderPaths as paths,
   readOperatorFile,
 } from './operator-folder.ts';
-import { fileStamp, fsyncDir, readPrivateFile, replacePrivateFile } from './private-files.ts';
+import { fsyncDir, readPrivateFile, replacePrivateFile } from './private-files.ts';
 import { loadTokenFile, TOKEN_KINDS } from './token-files.ts';
 
 export interface UpdateOptions {
@@ -164,7 +165,7 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
     files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
   return async () => {
-    if (hasOldData && existsSync(data) && (await readdir(data)).length > 0) await rename(data, `${folder}-data-${fileStamp()}`);
+    if (hasOldData && existsSync(data)) await moveDataAside(data, `${folder}-data`);
     await mkdir(data, { recursive: true, mode: 0o700 });
     for (const [name, text] of files) await writeIfChanged(join(folder, name), text);
     await fsyncDir(dir);

@@ -1,5 +1,5 @@
 /** Replaces a node's data: moves the data folder aside and lets the leader fill an empty one. */
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -12,9 +12,10 @@ import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
-import { createPrivateDir, fsyncDir } from '../files/private-files.ts';
+import { fsyncDir } from '../files/private-files.ts';
 import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-log-file.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
+import { moveDataAside } from '../recovery/replace-data.ts';
 import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
 
 /** Time for the other nodes to store all committed entries, before a node's data are moved aside. */
@@ -38,22 +39,22 @@ export interface RefillOptions {
 export async function refillNodeFromLeader(options: RefillOptions, node: NodeId): Promise<ClusterActionResult> {
   const { dir } = options;
   await waitForOtherNodes(options, node);
-  const movedTo = `${clusterFilePaths.data(dir, node)}-${new Date().toISOString().replace(/[:.]/g, '-')}`;
-  await withClusterFolderLock(dir, async () => {
+  const movedTo = await withClusterFolderLock(dir, async () => {
     throwIfInterrupted(options.signal);
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
     await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
-    await rename(clusterFilePaths.data(dir, node), movedTo);
+    const kept = await moveDataAside(clusterFilePaths.data(dir, node));
     // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
-    await createPrivateDir(clusterFilePaths.data(dir, node));
     await fsyncDir(clusterFilePaths.node(dir, node));
     await spawnNodeProcess(dir, node);
+    return kept;
   });
-  const leader = await waitUntilEqual(options, node, movedTo);
-  return { text: `refilled ${node} from ${leader}; its old data is in ${movedTo}`, fault: null };
+  const oldData = movedTo === null ? 'was already gone' : `is in ${movedTo}`;
+  const leader = await waitUntilEqual(options, node, oldData);
+  return { text: `refilled ${node} from ${leader}; its old data ${oldData}`, fault: null };
 }
 
 /** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
@@ -85,8 +86,8 @@ function isCaughtUp(status: MemberStatus, leader: MemberStatus): boolean {
   return match >= leader.commitIndex;
 }
 
-/** Waits until the emptied node has the leader's state, and returns the leader. `movedTo` has the old data. */
-async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node: NodeId, movedTo: string): Promise<NodeId> {
+/** Waits until the emptied node has the leader's state, and returns the leader. `oldData` says where the old data is. */
+async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node: NodeId, oldData: string): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed && !signal?.aborted) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
@@ -96,18 +97,18 @@ async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node
       // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the
       // leader's state, the leader's must be damaged.
       throw new ClusterError(
-        `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} is in ${movedTo}`,
+        `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} ${oldData}`,
       );
     }
     if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data is in ${movedTo}`);
+      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data ${oldData}`);
     }
     deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
     await sleep(POLL_MS);
   }
   throw new ClusterError(
-    `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data is in ${movedTo}`,
+    `${node} was restarted with an empty folder and is still catching up; status shows its progress. Its old data ${oldData}`,
   );
 }
 

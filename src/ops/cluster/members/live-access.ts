@@ -31,6 +31,8 @@ type ClusterChoice = Contact | { readonly clusterId: string } | null;
 
 export interface LiveAccess {
   readonly access: ConnectionConfig;
+  /** The cluster that runs. After a restore or a recovery over the network, `access` and node.json keep their first id. */
+  readonly runningClusterId: string;
   readonly statuses: readonly MemberStatus[];
 }
 
@@ -66,7 +68,8 @@ export async function readLiveAccess(
   const direct = [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ?? leader;
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, direct)));
   const statuses = responses.map(({ status }) => status);
-  return { access: { ...access, clusterId: leader.configuredId ?? leader.clusterId, members: leader.members }, statuses };
+  const { clusterId, configuredId = clusterId, members } = leader;
+  return { access: { ...access, clusterId: configuredId, members }, runningClusterId: clusterId, statuses };
 }
 
 export function explainNoLeader(responses: readonly Pick<NodeResponse, 'members' | 'status'>[]): string {
@@ -143,7 +146,11 @@ function selectCluster(dir: string, responses: readonly NodeResponse[], from: Cl
   if (from !== null && 'clusterId' in from) return responses.filter(({ clusterId }) => clusterId === from.clusterId);
   const node = from?.id;
   const isContact = ({ status, url }: NodeResponse): boolean => status.id === node && url === (from?.url ?? url);
-  const clusters = [...Map.groupBy(responses, ({ clusterId }) => clusterId).values()];
+  const isReplaced = ({ status }: NodeResponse): boolean => status.halted?.recovery === 'replaced-cluster';
+  if (responses.some((response) => isContact(response) && isReplaced(response)))
+    throw new ClusterError(`${node} has halted, because a restore or a recovery has replaced its cluster. Name another node.`);
+  const running = responses.every(isReplaced) ? responses : responses.filter((response) => !isReplaced(response));
+  const clusters = [...Map.groupBy(running, ({ clusterId }) => clusterId).values()];
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
   if (only === undefined)
     throw new ClusterError(

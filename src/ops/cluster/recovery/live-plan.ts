@@ -1,32 +1,30 @@
-/** Decides from the members' answers whether a new cluster may begin, and from which log (docs/decisions/0013-recovery.md). */
-import { asLogIndex, type NodeId } from '../../../base/brand.ts';
-import { ClusterError } from '../../../base/cluster-error.ts';
+/** Decides from the members' answers whether a new cluster may begin. plan.ts chooses its log (docs/decisions/0013-recovery.md). */
+import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { containsVoterMajority, isVoter, listMemberIds, tallyVotes } from '../../../store/raft/quorum.ts';
-import { clusterIdOf, type RecoveryState } from '../../../store/wire/recovery-methods.ts';
+import { isVoter, listMemberIds } from '../../../store/raft/quorum.ts';
+import type { RecoveryState } from '../../../store/wire/recovery-methods.ts';
 import type { Survey } from './member-calls.ts';
-import { type ComparedLog, describeConflict, hasMore } from './survivors.ts';
+import {
+  describeGroups,
+  hasIntactQuorum,
+  idsOf,
+  isQuorumFor,
+  mayHaveKeys,
+  Obstacle,
+  originOf,
+  planRecovery,
+  type RecoveryPlan,
+} from './plan.ts';
 
-/** A reason not to continue. Its message can follow "Nothing was changed: ". */
-export class Obstacle extends ClusterError {}
+const CONFLICT_ADVICE =
+  'Save both with raftkv-tui backup FILE --from NODE. Then restart each wrong node with its own data folder, or an empty one.';
 
-export interface LivePlan {
+export interface LivePlan extends RecoveryPlan<RecoveryState> {
   /** The members of the new cluster. */
   readonly members: readonly RecoveryState[];
   /** The members that have not answered, each with the reason. */
   readonly silent: ReadonlyMap<NodeId, string>;
-  /** The member with the most complete log; null if none has a log. */
-  readonly best: RecoveryState | null;
-  /** The members with an intact disk of the same history as `best`. */
-  readonly intact: readonly RecoveryState[];
 }
-
-export const originOf = ({ successor }: RecoveryState): number => successor?.origin ?? 0;
-export const idsOf = (states: readonly RecoveryState[]): readonly NodeId[] => states.map(({ id }) => id);
-
-/** A node without a leader has not applied its last entries, which may be acknowledged writes. */
-const mayHaveKeys = ({ hasUnappliedWrites, keys, leader }: RecoveryState): boolean =>
-  keys > 0 || (hasUnappliedWrites && leader === null);
 
 export function planLive({ failures, states }: Survey): LivePlan {
   const deployments = [...Map.groupBy(states, ({ configuredId }) => configuredId).values()];
@@ -34,13 +32,7 @@ export function planLive({ failures, states }: Survey): LivePlan {
     throw new Obstacle(`nodes of different clusters answer (${describeGroups(deployments)}). Stop those of the abandoned one.`);
   const copy = states.find(({ halt }) => halt === 'second-copy');
   if (copy !== undefined) throw new Obstacle(`two processes run as ${copy.id}. Stop one of them.`);
-  const history = chooseHistory(states);
-  const conflict = history.some(mayHaveKeys) ? describeConflict(history) : null;
-  if (conflict !== null)
-    throw new Obstacle(
-      `${conflict} Save both with raftkv-tui backup FILE --from NODE. Then restart the wrong one with its own data folder, or an empty one.`,
-    );
-  const best = history.reduce<RecoveryState | null>((a, b) => (a === null || hasMore(logOf(b), logOf(a)) ? b : a), null);
+  const { best, intact, longer } = planRecovery(states, CONFLICT_ADVICE);
   const named = new Set(states.flatMap(({ configuration }) => listMemberIds(configuration)));
   for (const id of best?.configuration.removed ?? []) named.delete(id);
   // A leader that has removed itself may have the best log.
@@ -50,43 +42,19 @@ export function planLive({ failures, states }: Survey): LivePlan {
     members,
     silent: new Map(silent.map((id) => [id, failures.get(id) ?? 'it was added in the meantime'])),
     best,
-    intact: history.filter((state) => state.disk === 'whole' && members.includes(state)),
+    intact: intact.filter((state) => members.includes(state)),
+    longer,
   };
 }
 
-/** Logs can be compared only within one cluster and one life. A life without keys gives way to one with keys. */
-function chooseHistory(states: readonly RecoveryState[]): readonly RecoveryState[] {
-  const usable = states.filter(({ disk }) => disk === 'whole' || disk === 'damaged');
-  const newest = usable.filter((state) => originOf(state) === Math.max(...usable.map(originOf)));
-  const lives = [...Map.groupBy(newest, (state) => `${clusterIdOf(state)} ${state.life}`).values()];
-  const known = lives.filter(([first]) => first?.life !== undefined);
-  if (known.length < 2) return newest;
-  const withKeys = known.filter((life) => life.some(mayHaveKeys));
-  if (withKeys.length > 1)
-    throw new Obstacle(
-      `the members hold different stores (${describeGroups(withKeys)}). Restart those of the wrong one with empty data folders.`,
-    );
-  return withKeys[0] ?? known[0] ?? [];
+/** Whether a member has left the cluster of `best`, or runs in a later one. */
+export function awaitsNewCluster({ best, members }: LivePlan): boolean {
+  const origin = best === null ? 0 : originOf(best);
+  return members.some((state) => Math.max(state.departure?.after ?? -1, originOf(state) - 1) >= origin);
 }
 
-const describeGroups = (groups: readonly (readonly RecoveryState[])[]): string =>
-  groups.map((group) => idsOf(group).join(', ')).join(' | ');
-
-const logOf = ({ commitIndex, last, terms }: RecoveryState): ComparedLog => ({
-  last,
-  commitIndex,
-  compactedIndex: asLogIndex(Math.max(0, (terms[0]?.index ?? 0) - 1)),
-  termAt: (index) => terms.findLast((first) => first.index <= index)?.term ?? null,
-});
-
-const isQuorumFor = ({ configuration }: RecoveryState, ids: readonly NodeId[]): boolean =>
-  tallyVotes(configuration, new Set(ids), new Set()) === 'won';
-
-/** Whether the cluster can serve as it is, and no member waits for a newer one. */
-export function isWorking({ best, intact, members }: LivePlan): boolean {
-  if (best === null || !isQuorumFor(best, idsOf(intact))) return false;
-  return members.every((state) => Math.max(state.departure?.after ?? -1, originOf(state) - 1) < originOf(best));
-}
+/** Whether the cluster can serve as it is. */
+export const isWorking = (plan: LivePlan): boolean => hasIntactQuorum(plan) && !awaitsNewCluster(plan);
 
 /** Throws unless the silent members can neither continue the old cluster nor begin another. */
 export function assertOnlyCluster(plan: LivePlan, destroyed: readonly string[], leftBefore: readonly NodeId[]): void {
@@ -116,25 +84,18 @@ export function chooseSurvivor({ best }: LivePlan): RecoveryState {
   return best;
 }
 
-/** Returns the member that gets the backup. Throws unless the deployment is empty. */
-export function chooseReceiver({ best, members }: LivePlan): RecoveryState {
+/** Throws an Obstacle that ends with `advice` if a member has keys. */
+export function assertEmpty(members: readonly RecoveryState[], advice: string): void {
   // A member that has left applies its whole log when it is asked to leave again, and is judged then.
   const holder = members.find((state) => (state.departure === undefined ? mayHaveKeys(state) : state.keys > 0));
-  if (holder !== undefined) {
-    const data = holder.keys > 0 ? formatCountWithNoun(holder.keys, 'key') : 'writes in its log';
-    throw new Obstacle(
-      `the deployment is not empty, since ${holder.id} has ${data}. To replace the data, delete all keys, or restart the nodes ` +
-        'with empty data folders. To keep them in a cluster that does not serve, run raftkv-tui recover --live',
-    );
-  }
+  if (holder === undefined) return;
+  const data = holder.keys > 0 ? formatCountWithNoun(holder.keys, 'key') : 'writes in its log';
+  throw new Obstacle(`the deployment is not empty, since ${holder.id} has ${data}.\n${advice}`);
+}
+
+/** Returns the member that gets the backup. */
+export function chooseReceiver({ best, members }: LivePlan): RecoveryState {
   const receiver = members.find(({ id }) => best === null || isVoter(best.configuration, id)) ?? best;
   if (receiver === null) throw new Obstacle('no member answers.');
   return receiver;
-}
-
-/** Whether every acknowledged write is on an intact disk. */
-export function losesNothing({ best, intact }: LivePlan): boolean {
-  if (best === null) return false;
-  const others = listMemberIds(best.configuration).filter((id) => !idsOf(intact).includes(id));
-  return !containsVoterMajority(best.configuration, new Set(others));
 }

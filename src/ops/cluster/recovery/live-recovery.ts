@@ -1,30 +1,33 @@
 /** Carries out `recover --live` and `restore --live`. live-plan.ts decides, and store/node/recovery is the nodes' part. */
 import { asLogIndex, asTerm, type NodeId } from '../../../base/brand.ts';
-import { type Clock, sleep } from '../../../base/clock.ts';
-import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
-import { listMemberIds } from '../../../store/raft/quorum.ts';
 import { clusterIdOf, type RecoveryState, type Successor } from '../../../store/wire/recovery-methods.ts';
 import {
+  assertEmpty,
   assertOnlyCluster,
+  awaitsNewCluster,
   chooseReceiver,
   chooseSurvivor,
-  idsOf,
   isWorking,
   type LivePlan,
-  losesNothing,
-  Obstacle,
-  originOf,
   planLive,
 } from './live-plan.ts';
 import type { MemberCalls, Survey } from './member-calls.ts';
+import { idsOf, losesNothing, Obstacle, originOf } from './plan.ts';
+import { waitForMembers } from './wait-for-members.ts';
 
-const POLL_MS = 200;
-/** How long the command waits without any change. A member shows none while it receives or loads a large snapshot. */
-const STALLED_MS = 60_000;
-const STALLED_MS_PER_KEY = 0.1;
+export interface LiveRestore {
+  /** Passes the backup to `send` part by part, and returns the hash of its keys. It is called once. */
+  readonly readBackup: (send: (bytes: Buffer) => Promise<unknown>) => Promise<string>;
+  /** `restore` needs a store without keys, and `replace` does not. `empty` begins without a backup, so every member must answer. */
+  readonly mode: 'restore' | 'replace' | 'empty';
+  /** What the user can do if the store has keys: while it serves, and while it does not. */
+  readonly advice: { readonly whileServing: string; readonly whileHalted: string };
+}
 
 export interface LiveOptions {
   readonly calls: MemberCalls;
@@ -32,9 +35,8 @@ export interface LiveOptions {
   /** A new random id, which becomes that of the cluster. */
   readonly attempt: string;
   readonly destroyed: readonly string[];
-  readonly needsEveryMember?: boolean;
-  /** For a restore: passes the backup to `send` part by part, and returns the hash of its keys. It is called once. */
-  readonly readBackup?: (send: (bytes: Buffer) => Promise<unknown>) => Promise<string>;
+  /** Absent for a recovery from the members' logs. */
+  readonly restore?: LiveRestore;
   /** Asked before the first change. If it declines, the result is null. */
   readonly confirm: (plan: LivePlan) => Promise<boolean>;
   readonly onProgress: (text: string) => void;
@@ -47,23 +49,36 @@ export interface LiveResult {
   readonly plan: LivePlan | null;
 }
 
-/** Resolves once every member serves in the new cluster. Rejects with a ClusterError that says what was changed. */
+/** The member that is to begin the new cluster, or the best one of the cluster that an earlier run has begun. */
+type Start = { readonly founder: RecoveryState } | { readonly begun: RecoveryState };
+
+/** Resolves once the new cluster serves. Rejects with a ClusterError that says what was changed. */
 export async function recoverLive(options: LiveOptions, survey: Survey): Promise<LiveResult | null> {
-  const { attempt, confirm } = options;
-  const prepared = await prepare(options, survey).catch((error: unknown) => {
-    if (error instanceof RpcError) throw new ClusterError(`${error.message} Nothing was changed.`);
-    throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
-  });
-  const { founder, isFounded, plan } = prepared;
-  if (isFounded) return { ...(await waitForMembers(options, clusterIdOf(founder), founder.members)), plan: null };
+  const { attempt, confirm, restore } = options;
+  const plan = await beforeChanges(async () => planLive(survey));
+  const start = await beforeChanges(async () =>
+    restore === undefined ? prepareRecovery(options, plan) : prepareRestore(options, restore, plan),
+  );
+  if ('begun' in start) return { ...(await resume(options, plan, start.begun)), plan: null };
   if (!(await confirm(plan))) return null;
-  const final = await leaveAndFound(options, plan, founder).catch((error: unknown) => {
+  await beforeChanges(() => assertStillEmpty(options, plan));
+  const final = await leaveAndFound(options, plan, start.founder).catch((error: unknown) => {
     const left = 'Members that have left the old cluster keep their data, but do not serve';
-    if (error instanceof Obstacle) throw new ClusterError(`The cluster has changed in the meantime: ${error.message}\n${left}.`);
+    if (error instanceof Obstacle) throw new ClusterError(`${left}. The cluster has changed in the meantime: ${error.message}`);
     throw error instanceof RpcError ? new ClusterError(`${error.message}\n${left} until you repeat the command.`) : error;
   });
   return { ...(await waitForMembers(options, attempt, final.members.map(addressOf))), plan: final };
 }
+
+function beforeChanges<T>(step: () => Promise<T>): Promise<T> {
+  return step().catch((error: unknown) => {
+    if (error instanceof RpcError) throw new ClusterError(`${error.message} Nothing was changed.`);
+    throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
+  });
+}
+
+/** The number of revisions since a restore or a recovery began the cluster. */
+export const countLaterChanges = (state: RecoveryState): number => Math.max(0, state.revision - originOf(state));
 
 const leftIn = ({ members }: LivePlan): readonly NodeId[] => idsOf(members.filter(({ departure }) => departure !== undefined));
 
@@ -72,32 +87,75 @@ const addressOf = ({ id, members }: RecoveryState): MemberAddress => ({
   url: members.find((member) => member.id === id)?.url ?? '',
 });
 
-async function prepare(
-  { attempt, calls, destroyed, needsEveryMember, readBackup }: LiveOptions,
-  survey: Survey,
-): Promise<{ readonly plan: LivePlan; readonly founder: RecoveryState; readonly isFounded: boolean }> {
-  const plan = planLive(survey);
+function prepareRecovery({ destroyed }: LiveOptions, plan: LivePlan): Start {
   const { best } = plan;
-  if (best?.successor !== undefined && isWorking(plan) && isFresh(best)) {
-    // The backup can be read only once. If the cluster has keys, any other backup is refused anyway.
-    const isSame =
-      readBackup === undefined
-        ? best.successor.backupHash === undefined
-        : best.keys > 0 && best.successor.backupHash === (await readBackup(async () => {}));
-    if (isSame) return { plan, founder: best, isFounded: true };
-  }
-  if (readBackup === undefined && isWorking(plan))
+  if (isWorking(plan)) {
+    if (best?.successor !== undefined && best.successor.backupHash === undefined && isFresh(best)) return { begun: best };
     throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}), so the cluster needs no recovery.`);
-  if (needsEveryMember === true && plan.silent.size > 0)
-    throw new Obstacle(`there is no answer from ${list([...plan.silent.keys()])}, which may have data. Start every member.`);
+  }
   assertOnlyCluster(plan, destroyed, leftIn(plan));
-  const founder = readBackup === undefined ? chooseSurvivor(plan) : chooseReceiver(plan);
+  return { founder: chooseSurvivor(plan) };
+}
+
+/**
+ * The backup can be read only once, and only its end shows whether the store has come from it. If the store has come from any
+ * backup, a refusal therefore waits until the whole file is read.
+ */
+async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: LivePlan): Promise<Start> {
+  const { attempt, calls } = options;
+  const restored = findRestored(plan, restore);
+  let refusal: unknown = null;
+  const refuse = (error: unknown): null => {
+    if (restored === null) throw error;
+    refusal = error;
+    return null;
+  };
+  let receiver: RecoveryState | null;
+  try {
+    receiver = admitBackup(options, restore, plan);
+  } catch (error) {
+    receiver = refuse(error);
+  }
   let sentBytes = 0;
-  await readBackup?.(async (bytes) => {
-    await calls.call(founder.id, 'recovery.upload', { attempt, offset: sentBytes, bytes: bytes.toString('base64') });
+  const hash = await restore.readBackup(async (bytes) => {
+    if (receiver === null) return;
+    const part = { attempt, offset: sentBytes, bytes: bytes.toString('base64') };
+    if ((await calls.call(receiver.id, 'recovery.upload', part).catch(refuse)) === null) receiver = null;
     sentBytes += bytes.length;
   });
-  return { plan, founder, isFounded: false };
+  if (restored?.successor?.backupHash === hash) {
+    if (isWorking(plan)) return { begun: restored };
+    const changes = formatCountWithNoun(countLaterChanges(restored), 'later change');
+    throw new Obstacle(
+      `this backup is already restored, but the cluster has lost its majority since. To keep its ${changes}, start the other members, or run raftkv-tui recover --live`,
+    );
+  }
+  if (receiver === null) throw refusal;
+  return { founder: receiver };
+}
+
+/** The best member, if the store has come from a backup, and loading that backup again would be a mistake. */
+function findRestored(plan: LivePlan, { mode }: LiveRestore): RecoveryState | null {
+  const { best } = plan;
+  // Members leave only for a command that was confirmed, and that must be able to finish.
+  if (best?.successor?.backupHash === undefined || best.keys === 0 || awaitsNewCluster(plan) || mode === 'empty') return null;
+  return isWorking(plan) || countLaterChanges(best) > 0 || best.hasUnappliedWrites ? best : null;
+}
+
+/** Returns the member that gets the backup. */
+function admitBackup({ destroyed }: LiveOptions, { advice, mode }: LiveRestore, plan: LivePlan): RecoveryState {
+  if (mode === 'empty' && plan.silent.size > 0)
+    throw new Obstacle(`there is no answer from ${list([...plan.silent.keys()])}, which may have data. Start every member.`);
+  assertOnlyCluster(plan, destroyed, leftIn(plan));
+  if (mode !== 'replace') assertEmpty(plan.members, isWorking(plan) ? advice.whileServing : advice.whileHalted);
+  return chooseReceiver(plan);
+}
+
+/** A program may have written during the upload or the question. A refusal at this point leaves the cluster serving. */
+async function assertStillEmpty({ calls, restore }: LiveOptions, { members }: LivePlan): Promise<void> {
+  if (restore === undefined || restore.mode === 'replace') return;
+  const states = await Promise.all(members.map(({ id }) => calls.call(id, 'recovery.state', {})));
+  assertEmpty(states, restore.advice.whileServing);
 }
 
 /** Whether the cluster has not changed any key since it began, or its founder is still the only voter. */
@@ -106,8 +164,15 @@ function isFresh(state: RecoveryState): boolean {
   return state.revision === originOf(state) || (voters.length === 1 && joining.length > 0);
 }
 
+/** A cluster that is already in use may have members that are down, so only a fresh one is awaited. */
+async function resume(options: LiveOptions, { members }: LivePlan, begun: RecoveryState): Promise<Omit<LiveResult, 'plan'>> {
+  const [clusterId, { successor }] = [clusterIdOf(begun), begun];
+  if (successor === undefined || isFresh(begun)) return waitForMembers(options, clusterId, begun.members);
+  return { successor, members: members.filter((state) => clusterIdOf(state) === clusterId) };
+}
+
 async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: RecoveryState): Promise<LivePlan> {
-  const { attempt, calls, clock, destroyed, onProgress, readBackup } = options;
+  const { attempt, calls, clock, destroyed, onProgress, restore } = options;
   const after = Math.max(...shown.members.map(originOf));
   const states: RecoveryState[] = [];
   // All attempts go through the members in the same order, so the loser of a race stops at the first one.
@@ -118,9 +183,9 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
   }
   const plan = planLive({ states, failures: shown.silent });
   assertOnlyCluster(plan, destroyed, leftIn(shown));
-  const isRestore = readBackup !== undefined;
-  if (isRestore) chooseReceiver(plan);
-  else if (losesNothing(shown) && !losesNothing(plan)) throw new Obstacle('writes may be lost. Repeat the command.');
+  const isRestore = restore !== undefined;
+  if (isRestore && restore.mode !== 'replace') assertEmpty(plan.members, restore.advice.whileHalted);
+  if (!isRestore && losesNothing(shown) && !losesNothing(plan)) throw new Obstacle('writes may be lost. Repeat the command.');
   const founder = isRestore ? receiver : chooseSurvivor(plan);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
   onProgress(`${founder.id} is writing the data of the new cluster`);
@@ -141,38 +206,4 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
     if (!(error instanceof RpcError) || error.kind !== 'UNKNOWN_OUTCOME') throw error;
   });
   return plan;
-}
-
-async function waitForMembers(
-  { calls, clock, onProgress }: LiveOptions,
-  clusterId: string,
-  addresses: readonly MemberAddress[],
-): Promise<Omit<LiveResult, 'plan'>> {
-  let shown = '';
-  let changedAt = clock.now();
-  for (; ; await sleep(clock, POLL_MS)) {
-    const answers = await Promise.all(addresses.map(({ id, url }) => calls.stateOf(id, [url]).catch(errorMessageOf)));
-    const members = answers.filter((answer) => typeof answer !== 'string').filter((state) => clusterIdOf(state) === clusterId);
-    const serving = idsOf(members.filter(hasJoined));
-    const missing = addresses.map(({ id }) => id).filter((id) => !serving.includes(id));
-    const successor = members[0]?.successor;
-    if (successor !== undefined && missing.length === 0) return { successor, members };
-    const text = `waiting for ${list(missing)} to join the new cluster`;
-    if (text !== shown) {
-      shown = text;
-      changedAt = clock.now();
-      onProgress(text);
-    }
-    if (clock.now() - changedAt < STALLED_MS + STALLED_MS_PER_KEY * (successor?.keys ?? 0)) continue;
-    const problems = answers.filter((answer) => typeof answer === 'string').map((problem) => `\n  ${problem}`);
-    const next = successor === undefined ? 'It may not have begun' : 'It has begun, and its nodes continue by themselves';
-    throw new ClusterError(`Stopped ${text}. ${next}. Repeat the command, or run raftkv-tui doctor.${problems.join('')}`);
-  }
-}
-
-function hasJoined(state: RecoveryState): boolean {
-  const { configuration, disk, halt, id, leader, revision } = state;
-  const isSettled = configuration.outgoing.length === 0 && !configuration.joining.includes(id);
-  const hasData = disk === 'whole' && revision >= originOf(state);
-  return hasData && halt === undefined && leader !== null && isSettled && listMemberIds(configuration).includes(id);
 }

@@ -9,6 +9,7 @@ import { RpcError } from '../../../base/errors.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
 import { isSafeTokenDestination } from '../../../client/leader-finder.ts';
 import { relayUrlOf } from '../../../store/net/relay-protocol.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import type { RpcMethodParamsInput, RpcMethodResult } from '../../../store/wire/methods.ts';
 import type { RecoveryMethod, RecoveryState } from '../../../store/wire/recovery-methods.ts';
@@ -101,6 +102,15 @@ export class MemberCalls {
     const connection = this.#connections.get(id);
     if (connection?.open !== true) throw new RpcError('NO_QUORUM', { detail: `The connection to ${id} has closed.` });
     return parseRpcResult(method, await connection.request(method, params, STEP_MS));
+  }
+
+  /** What a leader knows of the other members. Empty if it does not answer. */
+  async peersOf(leader: NodeId): Promise<MemberStatus['peers']> {
+    const response = await this.#connections
+      .get(leader)
+      ?.request('node.status', {}, ANSWER_MS)
+      .catch(() => undefined);
+    return response === undefined ? [] : parseRpcResult('node.status', response).peers;
   }
 
   [Symbol.dispose](): void {

@@ -19,6 +19,7 @@ import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs
 import { type ClusterConfig, parseJsonFileOrThrow } from '../files/file-schemas.ts';
 import { fileStamp, replacePrivateFile } from '../files/private-files.ts';
 import { withNodeDataLocked } from '../launch/idle-data.ts';
+import { losesNothing } from './plan.ts';
 import {
   createDraft,
   deleteJournal,
@@ -29,10 +30,11 @@ import {
   writeJournal,
 } from './replace-data.ts';
 import { writeInitialNodeData } from './seed-data.ts';
-import { type ClusterRecoveryPlan, planRecovery, replayWholeLog } from './survivors.ts';
+import { type FolderPlan, planFromFolders, replayLog } from './survivors.ts';
 
 /** The plan of a recovery. It is stored until the recovery is complete. */
-interface Journal extends Pick<ClusterRecoveryPlan, 'losesNothing' | 'nodes'> {
+interface Journal extends Pick<FolderPlan, 'nodes'> {
+  readonly losesNothing: boolean;
   readonly from: string;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -48,7 +50,7 @@ export interface RecoveryResult extends Omit<Journal, 'stamp'> {
 }
 
 /** Asked before the first change. If it declines, the result of the recovery is null. */
-type Confirm = (plan: ClusterRecoveryPlan) => Promise<boolean>;
+type Confirm = (plan: FolderPlan) => Promise<boolean>;
 
 interface Target {
   /** The data folder of each member of the new cluster. */
@@ -153,18 +155,18 @@ export async function recoverNode(
 async function recover(confirm: Confirm, target: Target): Promise<RecoveryResult | null> {
   const interrupted = await readJournal([...target.dataDirs.values()]);
   if (interrupted !== null) return target.whileLocked(() => finish(target, JSON.parse(interrupted)));
-  const plan = await planRecovery(target.dataDirs, target.oldMembers);
+  const plan = await planFromFolders(target.dataDirs, target.oldMembers);
   if (!(await confirm(plan))) return null;
   return target.whileLocked(async () => finish(target, await writeDrafts(target, plan)));
 }
 
 /** Creates the initial state of the recovered cluster. Its term is above all terms that the survivors know. */
-function seedFrom({ best, lastTime, nodes }: ClusterRecoveryPlan): RestoredClusterInitialData {
+function seedFrom({ best, nodes, source }: FolderPlan): RestoredClusterInitialData {
   const term = Math.max(...nodes.map((node) => node.term), best.last.term);
-  return createSeed({ machine: replayWholeLog(best), index: best.last.index, time: lastTime, term }, Date.now());
+  return createSeed({ machine: replayLog(source), index: best.last.index, time: best.lastTime ?? 0, term }, Date.now());
 }
 
-async function writeDrafts({ dataDirs }: Target, plan: ClusterRecoveryPlan): Promise<Journal> {
+async function writeDrafts({ dataDirs }: Target, plan: FolderPlan): Promise<Journal> {
   const clusterId = randomBytes(16).toString('hex');
   const seed = seedFrom(plan);
   try {
@@ -175,8 +177,8 @@ async function writeDrafts({ dataDirs }: Target, plan: ClusterRecoveryPlan): Pro
     await Promise.allSettled([...dataDirs.values()].map(discardDraft));
     throw error;
   }
-  const { best, losesNothing, nodes } = plan;
-  const source = { from: best.owner.nodeId, lastIndex: best.last.index, lastTerm: best.last.term, losesNothing, nodes };
+  const { best, nodes } = plan;
+  const source = { from: best.id, lastIndex: best.last.index, lastTerm: best.last.term, losesNothing: losesNothing(plan), nodes };
   return { ...source, keys: seed.machine.size, revision: seed.machine.revision, clusterId, stamp: fileStamp() };
 }
 

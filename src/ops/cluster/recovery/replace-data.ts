@@ -9,8 +9,11 @@
 import { existsSync } from 'node:fs';
 import { lchown, mkdir, readdir, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
+import { realFiles } from '../../../store/node/data/file-reader.ts';
 import { RECOVERY_JOURNAL } from '../../../store/node/data/open-disk.ts';
-import { fsyncDir, replacePrivateFile } from '../files/private-files.ts';
+import { moveData } from '../../../store/node/data/set-aside.ts';
+import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
+import { fileStamp, fsyncDir, replacePrivateFile } from '../files/private-files.ts';
 
 const WORK = '.recover';
 const LOCK = /^\.node\.lock(\.|$)/;
@@ -47,14 +50,28 @@ export async function replaceData(dataDir: string, stamp: string, spared: readon
   const [draft, moving, old] = [join(dataDir, WORK, 'new'), join(dataDir, WORK, 'moving'), join(dataDir, `old-${stamp}`)];
   if (existsSync(draft)) {
     await copyOwner(existsSync(join(old, 'wal')) ? old : dataDir, [draft, ...(await listAll(draft))]);
-    await moveData(dataDir, old, spared);
+    await moveContents(dataDir, old, spared);
     await rename(draft, moving);
     await fsyncDir(dirname(moving));
   }
-  if (existsSync(moving)) await moveData(moving, dataDir, []);
-  const beside = `${await realpath(dataDir)}-${stamp}`;
+  if (existsSync(moving)) await moveContents(moving, dataDir, []);
+  return moveOut(old, `${await realpath(dataDir)}-${stamp}`);
+}
+
+/** Empties the data folder of a node that does not run. Returns the folder of the old data, or null if there were none. */
+export async function moveDataAside(dataDir: string, prefix: string = dataDir): Promise<string | null> {
+  const stamp = fileStamp();
+  const old = join(dataDir, `old-${stamp}`);
+  await moveContents(dataDir, old, []);
+  return moveOut(old, `${prefix}-${stamp}`);
+}
+
+async function moveOut(old: string, beside: string): Promise<string | null> {
   // Fails on a mount point, and below a folder of another user. The old data then stay inside.
-  await rename(old, beside).catch(() => {});
+  await rename(old, beside).then(
+    () => fsyncDir(dirname(beside)),
+    () => {},
+  );
   return [old, beside].find(existsSync) ?? null;
 }
 
@@ -64,14 +81,12 @@ export async function returnLockFiles(dataDir: string): Promise<void> {
   await copyOwner(dataDir, locks);
 }
 
-async function moveData(from: string, to: string, spared: readonly string[]): Promise<void> {
+async function moveContents(from: string, to: string, spared: readonly string[]): Promise<void> {
   const isSpared = (name: string): boolean => spared.some((path) => (path + sep).startsWith(join(from, name) + sep));
   const names = (await readdir(from)).filter((name) => !LOCK.test(name) && !NOT_DATA.test(name) && !isSpared(name));
   if (names.length === 0) return;
   if ((await mkdir(to, { recursive: true, mode: 0o700 })) !== undefined) await copyOwner(from, [to]);
-  for (const name of names) await rename(join(from, name), join(to, name));
-  await fsyncDir(to);
-  await fsyncDir(from);
+  await moveData(realFiles, nodeFsDisk, from, to, names);
 }
 
 const listAll = async (dir: string): Promise<string[]> =>

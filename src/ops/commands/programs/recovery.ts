@@ -44,7 +44,8 @@ export const RECOVERY_PROGRAMS = [
     group: 'backup and recovery',
     summary: 'Create a cluster from a backup, on this machine, as one folder per machine, or in a running deployment.',
     flags: {
-      live: flag.switch('load the backup over the network into running nodes that have no keys; needs the admin token'),
+      live: flag.switch('load the backup over the network into running nodes; needs the admin token'),
+      replace: flag.switch('with --live: replace a store that has keys; each node keeps its old data'),
       destroyed: DESTROYED_FLAG,
       node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
@@ -57,6 +58,7 @@ export const RECOVERY_PROGRAMS = [
       'restore monday.backup 3 --cluster monday',
       'restore monday.backup --yes',
       'restore monday.backup --live --cluster ./prod',
+      'restore monday.backup --live --replace --cluster ./prod',
       'restore monday.backup --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',
     ],
     effect: ({ flags }) => (flags.node.length > 0 ? 'reads' : 'irreversible'),

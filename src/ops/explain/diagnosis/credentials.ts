@@ -9,6 +9,7 @@ import { isCertificateRefusal, isJoiningRefusal, isOtherClusterRefusal, isRefuse
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
+import { isInOldCluster } from './halts.ts';
 import {
   addressOf,
   CERTIFICATE_FILES,
@@ -76,7 +77,10 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
   const copied = nodes
     .filter(isReporting)
     .flatMap(({ status }) => status.links.filter(({ refusedCopy }) => refusedCopy !== undefined));
-  const outdated: readonly string[] = [...nodes.filter(isDetached).map(({ id }) => id), ...copied.map(({ peer }) => peer)];
+  const outdated: readonly string[] = [
+    ...nodes.filter((node) => isDetached(node) || isInOldCluster(node)).map(({ id }) => id),
+    ...copied.map(({ peer }) => peer),
+  ];
   const own = nodes.flatMap(({ id, route, silence, unknown }): FailedConnection[] => {
     const reason = silence ?? unknown;
     if (reason === undefined) return [];

@@ -1,9 +1,10 @@
 /** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { describeReplacedNode, isReplacedFailure } from '../../../store/net/connect-problem.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
-import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import {
@@ -25,7 +26,7 @@ type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
 
 const HALTED = { kind: 'halted', severity: 'error' } as const;
 
-export function findHalts(cluster: ClusterStatus): readonly Finding[] {
+export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonly Finding[] {
   const nodes = cluster.nodes.filter(isReporting);
   const haltedBy = (...causes: readonly Halt['cause' | 'recovery'][]): readonly ReportingNode[] =>
     nodes.filter(({ status: { halted } }) => halted !== undefined && causes.includes(halted.recovery ?? halted.cause));
@@ -35,6 +36,7 @@ export function findHalts(cluster: ClusterStatus): readonly Finding[] {
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
     ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
     ...haltedBy('replaced-cluster').map(describeReplaced),
+    ...findOldCluster(cluster, audit),
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
     ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
@@ -122,6 +124,32 @@ function describeReplaced(node: ReportingNode): Finding {
       { ...runCommand('recover', '--live'), when: 'if the new cluster has lost its majority' },
     ],
   };
+}
+
+/** This program keeps to the new cluster, so it knows such a node only from its handshake. */
+export const isInOldCluster = ({ silence }: ObservedNode): boolean => isReplacedFailure(silence);
+
+function findOldCluster(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+  const members = cluster.nodes.filter(isInOldCluster).map(({ id, silence = '', url }) => ({ id, url, answer: silence }));
+  const others = (audit?.replacedNodes ?? [])
+    .filter(({ id }) => !members.some((member) => member.id === id))
+    .map(({ clusterId, id, url }) => ({ id, url, answer: describeReplacedNode(clusterId) }));
+  const current = cluster.nodes.filter(isReporting).map((node) => node.id);
+  const inNew = current.length === 0 ? [] : [`${list(current)} ${current.length === 1 ? 'is' : 'are'} in the new cluster.`];
+  return [...members, ...others].map(({ answer, id, url }) => ({
+    ...HALTED,
+    nodes: [id],
+    text: `${id} does not serve: its data are from before a restore or a recovery.`,
+    evidence: [`${id} at ${hostOf(url)} answers that ${answer}.`, ...inNew],
+    remedy: [{ ...backUp(id), when: `if you need writes that only ${id} has` }, ...retireOldNode(cluster, id)],
+  }));
+}
+
+function retireOldNode(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
+  if (!cluster.nodes.some((node) => node.id === id))
+    return [byHand(`stop ${id} and disable its service, since it is not a member`)];
+  const recover = { ...runCommand('recover', '--live'), when: 'if the new cluster has lost its majority' };
+  return cluster.leader === null ? [recover] : refillNodes(cluster, [id]);
 }
 
 function describeConflict({ id, status: { halted } }: ReportingNode): Finding {

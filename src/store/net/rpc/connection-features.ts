@@ -9,6 +9,8 @@ import type { FrameSocket } from '../socket.ts';
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
 /** In a refused handshake: which limit of connections the node has reached, as a sentence. */
 export const LIMIT_HEADER = 'x-raftkv-limit';
+/** In any answer to a client's handshake: a restore or a recovery has replaced the node's cluster, and the node is halted. */
+export const REPLACED_HEADER = 'x-raftkv-replaced';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
 export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
@@ -36,6 +38,8 @@ export interface ConnectionFeatures {
   readonly isAnnounced: boolean;
   /** The cluster of the other end; null for a client, and for a node before release 0.3.0. */
   readonly clusterId: string | null;
+  /** Whether the other end has sent REPLACED_HEADER. */
+  readonly isReplaced: boolean;
   /** The node that relays the connection; null if it is a direct one. */
   readonly relayedBy: string | null;
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
@@ -63,6 +67,7 @@ export interface ConnectionFeatures {
 const NO_FEATURES: ConnectionFeatures = {
   isAnnounced: false,
   clusterId: null,
+  isReplaced: false,
   relayedBy: null,
   frameBytes: null,
   batchCalls: 1,
@@ -85,6 +90,7 @@ export function rememberConnectionFeatures(
   features.set(socket, {
     isAnnounced: headers[FRAME_BYTES] !== undefined || headers[BATCH_CALLS] !== undefined,
     clusterId: headers[CLUSTER_HEADER]?.toString() ?? null,
+    isReplaced: headers[REPLACED_HEADER] !== undefined,
     relayedBy: headers[RELAY_HEADER]?.toString() ?? null,
     frameBytes: frameBytes === null ? null : Math.min(frameBytes, LIMITS.frameBytes),
     batchCalls: Math.min(countIn(headers[BATCH_CALLS]) ?? 1, LIMITS.batchCalls),

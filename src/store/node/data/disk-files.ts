@@ -94,14 +94,17 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
   }
 }
 
-/** The verdict that the disk of a stopped node is out of date, if it has stored one. */
-export function readVerdict(files: FileReader, dataDir: string): Halt | undefined {
+/** What a stopped node has stored about its own disk, if that can be read. */
+export function readOwnDisk(files: FileReader, dataDir: string): OwnDisk | undefined {
   try {
-    return ownDiskSchema().parse(decodeChecked(files.read(join(dataDir, DISK_FILE)))).outdated;
+    return ownDiskSchema().parse(decodeChecked(files.read(join(dataDir, DISK_FILE))));
   } catch {
     return undefined;
   }
 }
+
+/** The verdict that the disk of a stopped node is out of date, if it has stored one. */
+export const readVerdict = (files: FileReader, dataDir: string): Halt | undefined => readOwnDisk(files, dataDir)?.outdated;
 
 /** The lineage that a stopped node has stored; empty if there is none. */
 export function readLineage(files: FileReader, dataDir: string): Lineage {

@@ -1,4 +1,4 @@
-/** Empties an outdated data folder without deleting anything. It works inside the folder, which may be a mount point. */
+/** Empties a data folder without deleting anything. It works inside the folder, which may be a mount point. */
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -35,9 +35,17 @@ export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataD
 export const nameOldData = (clock: NodeHost['clock']): string =>
   `old-${new Date(clock.wallTime()).toISOString().replace(/[:.]/g, '-')}`;
 
-export async function moveData(files: NodeHost['files'], disk: Disk, from: string, to: string): Promise<void> {
+/** Moves a node's data, for the node itself and for every command. The files named in `others` follow last. */
+export async function moveData(
+  files: NodeHost['files'],
+  disk: Disk,
+  from: string,
+  to: string,
+  others: readonly string[] = [],
+): Promise<void> {
   await promisify(disk.makeDir).call(disk, to);
-  for (const name of ORDER.filter((each) => files.exists(join(from, each)))) {
+  const present = ORDER.filter((name) => files.exists(join(from, name)));
+  for (const name of new Set([...present, ...others])) {
     await promisify(disk.rename).call(disk, join(from, name), join(to, name));
     for (const dir of [to, from]) await promisify(disk.syncDir).call(disk, dir);
   }

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { assertOnlyCluster, chooseReceiver, type LivePlan, planLive } from '../../../../src/ops/cluster/recovery/live-plan.ts';
+import {
+  assertEmpty,
+  assertOnlyCluster,
+  chooseReceiver,
+  type LivePlan,
+  planLive,
+} from '../../../../src/ops/cluster/recovery/live-plan.ts';
 import { parseRpcResult } from '../../../../src/store/wire/check.ts';
 
 const EMPTY = { disk: 'empty' };
@@ -57,7 +63,9 @@ it('prefers a life with keys to a longer log without any, and does not choose be
 });
 
 it('does not take a log that waits for a leader for an empty store', () => {
-  expect(() => chooseReceiver(planOf('ab', { a: EMPTY, b: { hasUnappliedWrites: true } }))).toThrow('b has writes in its log');
+  expect(() => assertEmpty(planOf('ab', { a: EMPTY, b: { hasUnappliedWrites: true } }).members, '')).toThrow(
+    'b has writes in its log',
+  );
 });
 
 it.each([

@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asWallClockTime } from '../../../../src/base/brand.ts';
+import { describeChoice } from '../../../../src/ops/backup/wording.ts';
+import { losesNothing } from '../../../../src/ops/cluster/recovery/plan.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
-import { planRecovery, replayWholeLog } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { planFromFolders, replayLog } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
+import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
 
@@ -20,10 +23,10 @@ afterEach(() => rmSync(home, { recursive: true }));
 const dirsOf = (count: number): ReadonlyMap<string, string> =>
   new Map(Array.from({ length: count }, (_, i) => [`n${i + 1}`, join(home, `n${i + 1}`)]));
 
-async function plan(count: number, logs: Readonly<Record<string, readonly number[]>>): ReturnType<typeof planRecovery> {
+async function plan(count: number, logs: Readonly<Record<string, readonly number[]>>): ReturnType<typeof planFromFolders> {
   const dirs = dirsOf(count);
   for (const [id, terms] of Object.entries(logs)) await writeNode(dirs.get(id) ?? '', id, terms);
-  return planRecovery(dirs, [...dirs.keys()]);
+  return planFromFolders(dirs, [...dirs.keys()]);
 }
 
 function damage(file: string, at: number): void {
@@ -34,18 +37,19 @@ function damage(file: string, at: number): void {
 
 describe('the plan of a recovery', () => {
   it('takes the log with the newest term, then the longest, as an election would', async () => {
-    const { best, nodes, losesNothing, lastTime } = await plan(5, { n2: [1, 1, 1, 1], n4: [1, 1, 3] });
-    expect(best.owner.nodeId).toBe('n4');
-    expect([best.last, lastTime, losesNothing]).toEqual([{ index: 3, term: 3 }, 3_000, false]);
+    const planned = await plan(5, { n2: [1, 1, 1, 1], n4: [1, 1, 3] });
+    const { best, nodes, source } = planned;
+    expect(best.id).toBe('n4');
+    expect([best.last, best.lastTime, losesNothing(planned)]).toEqual([{ index: 3, term: 3 }, 3_000, false]);
     expect(nodes.map(({ state }) => state)).toEqual(['lost', 'whole', 'lost', 'whole', 'lost']);
-    const state = replayWholeLog(best);
+    const state = replayLog(source);
     expect([state.size, state.revision, state.get('k3')?.value]).toEqual([3, 3, 'of term 3']);
   });
 
   it('never gives up an entry that a disk knows to be committed for a newer term', async () => {
     // Entry 2 of term 2 was committed together with one of term 4, which no disk here has (Raft, figure 8).
     const { best } = await plan(5, { n4: [1, 2, 2, 2], n5: [1, 3] });
-    expect(best.owner.nodeId).toBe('n4');
+    expect(best.id).toBe('n4');
   });
 
   it('chooses no log if two disks have committed entries of different terms', async () => {
@@ -72,18 +76,29 @@ describe('the plan of a recovery', () => {
     },
   );
 
+  it('passes over a diverged disk and says so, but takes it with a warning if no other is left', async () => {
+    await plan(5, { n1: [1, 1, 1, 1], n2: [1, 1, 1] });
+    writeFileSync(join(home, 'n1', DIVERGENCE_FILE), '{}');
+    const planned = await plan(5, {});
+    expect([planned.best.id, planned.nodes[0]?.state]).toEqual(['n2', 'damaged']);
+    expect(describeChoice(planned)[1]).toMatch(/^n1 has a longer log, up to entry 4.* diverged/);
+    rmSync(join(home, 'n2'), { recursive: true });
+    expect(describeChoice(await plan(5, {}))[1]).toMatch(/^WARNING: the data of n1 have diverged/);
+  });
+
   it('reports that two of four disks have all acknowledged writes', async () => {
-    expect(await plan(4, { n1: [1, 1], n3: [1, 1, 1] })).toMatchObject({ losesNothing: true, best: { last: { index: 3 } } });
+    const planned = await plan(4, { n1: [1, 1], n3: [1, 1, 1] });
+    expect([losesNothing(planned), planned.best.last.index]).toEqual([true, 3]);
   });
 
   it('refuses while a majority is whole, when nothing is left, and while a node runs', async () => {
     await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/a majority is intact \(n1, n2\)/);
     rmSync(join(home, 'n2'), { recursive: true });
     const lock = await acquireDirectoryLock(join(home, 'n1'), 'node');
-    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node is running on .*n1 \(process \d+\)/);
+    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node is running on .*n1 \(process \d+\)/);
     await lock.release();
     rmSync(join(home, 'n1'), { recursive: true });
-    await expect(planRecovery(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Restore a backup/);
+    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Restore a backup/);
   });
 
   it('counts a node with a damaged log as damaged, and uses what is before the damage', async () => {
@@ -92,8 +107,8 @@ describe('the plan of a recovery', () => {
     const file = join(home, 'n1', 'wal', segment);
     const whole = readFileSync(file);
     damage(file, whole.indexOf('k3'));
-    const { best, nodes, losesNothing } = await planRecovery(dirsOf(3), ['n1', 'n2', 'n3']);
-    expect([nodes[0]?.state, best.last.index, losesNothing]).toEqual(['damaged', 2, false]);
+    const planned = await planFromFolders(dirsOf(3), ['n1', 'n2', 'n3']);
+    expect([planned.nodes[0]?.state, planned.best.last.index, losesNothing(planned)]).toEqual(['damaged', 2, false]);
   });
 });
 

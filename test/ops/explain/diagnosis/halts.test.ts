@@ -5,6 +5,7 @@ import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { COMMAND_REGISTRY } from '../../../../src/ops/commands/registry.ts';
 import { diagnoseFailure } from '../../../../src/ops/commands/remedy.ts';
 import { alignStatuses } from '../../../../src/ops/explain/one-moment.ts';
+import { describeReplacedNode } from '../../../../src/store/net/connect-problem.ts';
 import type { Halt } from '../../../../src/store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, fakeLog, fakePeer, withNode } from '../../../support/fake-picture.ts';
@@ -222,4 +223,16 @@ it('shows how far a refill is', () => {
   const peers = [fakePeer('n2', 3), fakePeer('n3', 0, { state: 'snapshot', snapshot })];
   const cluster = withNode(withNode(remote, 'n1', {}, { peers }), 'n3', {}, { repairing: true });
   expect(examine(cluster)).toMatchObject([{ kind: 'repairing', text: expect.stringContaining('25 % of the snapshot') }]);
+});
+
+it('reports a member of a replaced cluster once, with that cluster', () => {
+  const silence = describeReplacedNode('a'.repeat(32));
+  const refusing = withLinksToN3(remote, { connected: false, failure: 'HTTP 403', refusal: 'a peer of another cluster' });
+  expect(examine(withNode(refusing, 'n3', { state: 'down', silence }, null))).toMatchObject([
+    {
+      kind: 'halted',
+      evidence: [expect.stringContaining(`old cluster ${'a'.repeat(32)}`), 'n1 and n2 are in the new cluster.'],
+      fix: expect.stringMatching(/backup n3.backup --from n3 .*move its data folder aside/),
+    },
+  ]);
 });

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import { planRecovery } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
 import { copyLiveFolder, removeLiveFolder } from '../../../support/live-folder.ts';
 import {
@@ -157,7 +157,7 @@ describe('a disk that went back in time', () => {
     await start('n1', 'n3');
     await reaches('n3', { halted: { cause: 'older-disk', peer: 'n1' } });
     await stop('n1', 'n3');
-    const { nodes } = await planRecovery(new Map(['n1', 'n3'].map((id) => [id, data(id)])), THREE);
+    const { nodes } = await planFromFolders(new Map(['n1', 'n3'].map((id) => [id, data(id)])), THREE);
     expect(nodes.map(({ state }) => state)).toEqual(['whole', 'damaged']);
     await start('n3');
     expect((await status('n3')).halted).toMatchObject({ cause: 'older-disk', peer: 'n1' });
