@@ -5,8 +5,8 @@ import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
 import { UsageError, withNextStep } from '../base/usage-error.ts';
 import { argvName, type CommandSpec } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags } from '../ops/commands/flag.ts';
-import { adviseOnArgumentAsFlag, describeUse } from '../ops/commands/parse-arguments.ts';
-import { findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
+import { acceptsWords, adviseOnArgumentAsFlag, commandLineWordsFromArgv, describeUse } from '../ops/commands/parse-arguments.ts';
+import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
 import { answerArgumentGuess, answerCommandGuess, formatForArgv, type LineFormatter } from '../ops/shell/guesses.ts';
 import { type ArgvPosition, FAULT_SPECS, findFlag, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
 import { ETCD_FLAGS, GLOBAL_FLAGS } from './global-flags.ts';
@@ -186,7 +186,9 @@ function unknownCommandError({ words }: ArgvPosition, argv: readonly string[]): 
     const next = isIncomplete || hasForeignFlag ? `see raftkv-tui fault ${name} --help` : line;
     return new UsageError(message, { next });
   }
-  rejectCliOnlyCommand(name, words.map(quoteWordIfNeeded).join(' '));
+  const other = findCommand(name, COMMAND_REGISTRY);
+  const isComplete = other !== null && acceptsWords(other, commandLineWordsFromArgv(words.slice(1)));
+  rejectCliOnlyCommand(name, isComplete ? words.map(quoteWordIfNeeded).join(' ') : `help ${name}`);
   if (HELP_TOPICS.has(name) || listManualPages().has(name))
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);

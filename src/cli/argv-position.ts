@@ -1,7 +1,7 @@
 /** Reads a command line that is unfinished or wrong, which commander cannot do. Completion and suggestions use it. */
 
 import type { CommandSpec } from '../ops/commands/command.ts';
-import { type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
+import { flag, type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
 import { settleFlagValues } from '../ops/commands/flag-values.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
@@ -38,18 +38,21 @@ export function readArgvPosition(argv: readonly string[]): ArgvPosition {
     else if (word === '--') flagsEnded = true;
     else {
       const [name = '', value] = word.split(/=(.*)/s);
-      const flag = findFlag(commandOf(words), name);
-      if (flag === null) continue;
-      if (flag.kind !== null && value === undefined) openFlag = flag;
-      else given.push({ key: flag.key, text: value ?? '' });
+      const found = findFlag(commandOf(words), name);
+      if (found === null) continue;
+      if (found.kind !== null && value === undefined) openFlag = found;
+      else given.push({ key: found.key, text: value ?? '' });
     }
   }
   return { spec: commandOf(words), words, positional: words.slice(words[0] === 'fault' ? 2 : 1), given, openFlag, flagsEnded };
 }
 
+/** Commander adds this flag to every command. */
+const HELP_FLAG = listFlags({ help: { ...flag.switch('print the help'), short: 'h' } });
+
 /** Commander takes any word for the value of a flag, so the values are settled first. Throws a UsageError. */
 export function settleArgv(argv: readonly string[]): readonly string[] {
-  const flags = flagsOf(readArgvPosition(argv).spec);
+  const flags = [...flagsOf(readArgvPosition(argv).spec), ...HELP_FLAG];
   return settleFlagValues(flags, commandLineWordsFromArgv(argv), 'argv').map(({ text }) => text);
 }
 

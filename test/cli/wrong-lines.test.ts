@@ -13,7 +13,7 @@ import { bindArguments, findMissingArgument, parseCommandArguments } from '../..
 import { COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { ARGUMENT_GUESSES, COMMAND_GUESSES, formatForArgv, formatForShell } from '../../src/ops/shell/guesses.ts';
 import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
-import { contextOf, type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import { clusterStatusOf, contextOf, type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
 import { cli } from './fake-io.ts';
 
@@ -119,7 +119,7 @@ function expectParses(line: string): void {
 }
 
 const advisedLines = (text: string): readonly string[] =>
-  [...text.matchAll(/raftkv-tui [^:\n][^\n]*?(?=; |$)/gm)].map(([line]) => line).filter((line) => !line.includes('<('));
+  [...text.matchAll(/raftkv-tui [^:\n][^\n]*?(?=; |, then |$)/gm)].map(([line]) => line).filter((line) => !line.includes('<('));
 
 /** Too few and too many arguments, unknown flags, and each flag without its value. */
 function wrongArguments(spec: CommandSpec): readonly (readonly string[])[] {
@@ -162,6 +162,22 @@ describe('a refusal', () => {
     for (const example of spec.examples) expectParses(example);
   });
 
+  it.each(visible('argv').filter(([, { name }]) => findCommand(name) === null))(
+    'of %s in the shell advises a line that parses',
+    async (_, spec) => {
+      const context = contextOf(fakeCluster({ ...clusterStatusOf(1), dir: '/homes/other/demo' }));
+      for (const words of [...wrongArguments(spec), ['--cluster', 'prod']]) {
+        const { exit, lines } = await runShellLine([spec.name, ...words].join(' '), context);
+        expect(exit).toBe(2);
+        for (const line of advisedLines(lines.join('\n'))) {
+          expect(line).not.toMatch(/--cluster .* --cluster /);
+          if (line.includes('--cluster')) expect(line).toContain("--home '/homes/other'");
+          expectParses(line);
+        }
+      }
+    },
+  );
+
   it('of a guess advises lines that parse, on the command line and in the shell', () => {
     const answers = [...COMMAND_GUESSES.flatMap(([, ...own]) => own), ...ARGUMENT_GUESSES.map(([, , answer]) => answer)];
     for (const line of answers.map(([, template]) => template.replace('$1', 'n1'))) {
@@ -187,6 +203,8 @@ describe('a refusal', () => {
     ['export', 'raftkv-tui export -\n'],
     ['import --dry-run', 'add the argument -\n'],
     ['count', 'raftkv-tui range --count\n'],
+    ['import a.csv --prefix --help', '--prefix needs a value'],
+    ['edit', 'then type: help edit\n'],
     ['keys --prefix user:', 'leave out --prefix'],
     ['del -r config/', 'did you mean --prefix?'],
     ['count --user ann:secret', 'range --count --user ann\n'],
@@ -202,6 +220,8 @@ describe('a refusal', () => {
     ['rm user:42', 'to delete a key: del user:42'],
     ['stop n1', 'to stop one node: kill n1'],
     ['down', 'keep their data: stop'],
+    ['help up', 'raftkv-tui start'],
+    ['get k --json', '-w json'],
   ])('answers %s in the shell', async (line, text) => {
     const cluster = fakeCluster();
     const { exit, lines } = await runShellLine(line, contextOf(cluster));

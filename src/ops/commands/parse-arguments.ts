@@ -66,6 +66,16 @@ export function splitArguments(
   return { positional, given };
 }
 
+export function acceptsWords(spec: CommandSyntax, words: readonly CommandLineWord[]): boolean {
+  try {
+    splitArguments(spec, words);
+    return true;
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
 /** Says which required argument is missing; null if none is. */
 export function findMissingArgument(
   spec: CommandSyntax,
@@ -105,6 +115,13 @@ export function paramAt({ params }: CommandSyntax, position: number): CommandPar
   return params[position] ?? params.find(({ rest, isPhrase }) => rest === true || isPhrase === true);
 }
 
+/** For flags that every command has on the command line, but none at a prompt. */
+const ARGV_FLAG_ADVICE: ReadonlyMap<string, string> = new Map([
+  ['json', 'here, write -w json'],
+  ['help', 'here, write help COMMAND'],
+  ['cluster', 'a shell stays with its cluster; for another one: raftkv-tui sh --cluster NAME'],
+]);
+
 function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => CommandLineWord | undefined): GivenFlag {
   const equals = word.text.indexOf('=');
   const name = word.text.slice(2, equals < 0 ? undefined : equals);
@@ -114,7 +131,7 @@ function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => Co
     const names = flags.map((each) => each.name);
     throw new UsageError(`${spec.name} has no flag --${name}`, {
       column: word.start,
-      next: adviseOnArgumentAsFlag(spec, name) ?? didYouMean(name, names, '--') ?? hintOf(spec),
+      next: ARGV_FLAG_ADVICE.get(name) ?? adviseOnArgumentAsFlag(spec, name) ?? didYouMean(name, names, '--') ?? hintOf(spec),
     });
   }
   if (flag.kind === null) {

@@ -4,14 +4,14 @@ import { type CommandLineWord, splitCommandLine } from '../../base/text/command-
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
-import { cliCommandForCluster } from '../cluster/files/home.ts';
+import { cliCommandForCluster, formatHomeFlag } from '../cluster/files/home.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
 import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
-import { parseCommandArguments } from '../commands/parse-arguments.ts';
+import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
   COMMAND_REGISTRY,
@@ -20,7 +20,7 @@ import {
   rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
-import { answerArgumentGuess, formatForShell, type LineFormatter } from './guesses.ts';
+import { answerArgumentGuess, answerCommandGuess, formatForShell, type LineFormatter } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -78,7 +78,12 @@ function prepareWords(
 
 /** A command of the command line gets the flags that select this cluster. */
 function lineFormatterOf({ driver }: CommandContext): LineFormatter {
-  return (line) => formatForShell(line, (bare) => onThisCluster(driver, bare));
+  return (line) => {
+    const formatted = formatForShell(line, (bare) => onThisCluster(driver, bare));
+    const { dir } = driver.status();
+    // A cluster that the line names is looked for in the home of this one.
+    return dir !== null && line.includes('--cluster ') ? formatted + formatHomeFlag(dir) : formatted;
+  };
 }
 
 function onThisCluster(driver: CommandContext['driver'], line: string): string {
@@ -150,7 +155,12 @@ function unavailableError(
   const line = words
     .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
     .join(' ');
-  rejectCliOnlyCommand(text, line, onThisCluster(driver, line));
+  const other = findCommand(text, COMMAND_REGISTRY);
+  // The shell reads `-d` as an argument, but the command line as a flag.
+  const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
+  if (other === null || (!hasShortFlag && acceptsWords(other, words.slice(1))))
+    rejectCliOnlyCommand(text, line, onThisCluster(driver, line));
+  else rejectCliOnlyCommand(text, other.surfaces.includes('argv') ? `${other.name} --help` : `help ${other.name}`);
   return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
@@ -161,6 +171,8 @@ function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSp
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
     if (findCommand(about.text, PROGRAM_COMMANDS) !== null) rejectCliOnlyCommand(about.text, `${about.text} --help`);
+    const next = answerCommandGuess(about.text, undefined, formatForShell);
+    if (next !== null) throw new UsageError(`there is no command "${about.text}"`, { column: about.start, next });
     throw unknownCommandError(about.text, specs, about.start);
   }
   return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };

@@ -39,6 +39,11 @@ export function clusterDirPath(home: string, name: string): string {
 
 /** Returns the command line that runs `command` on the cluster in `dir`, whatever cluster the user's preferences select. */
 export function cliCommandForCluster(dir: string, command: string): string {
+  return `raftkv-tui ${command} --cluster ${basename(dir)}${formatHomeFlag(dir)}`;
+}
+
+/** Empty if the cluster in `dir` is in the default home. */
+export function formatHomeFlag(dir: string): string {
   const home = dirname(resolve(dir));
-  return `raftkv-tui ${command} --cluster ${basename(dir)}${home === defaultClustersHome() ? '' : ` --home '${home}'`}`;
+  return home === defaultClustersHome() ? '' : ` --home '${home}'`;
 }

@@ -55,9 +55,10 @@ export const DELETE_COMMAND = defineCommand({
     const range = rangeFromFlags(args);
     if (args.flags.dryRun) {
       const counted = await countRange(context, args, range ?? singleKeyRange(key ?? ''));
-      return key === undefined || counted.exit === 0
+      const name = key ?? (args.flags.prefix?.includes('*') ? args.flags.prefix : null);
+      return name === null || counted.exit === 0
         ? counted
-        : withAdvice(context, counted, await explainMissingKey(context, args, key));
+        : withAdvice(context, counted, await explainMissingKey(context, args, name));
     }
     if (range !== null) return deleteRange(context, args, range, await planUnseen(context, args, range));
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
@@ -165,7 +166,7 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange,
     return { ...failed, lines: [...failed.lines, ...advice], ...journalUpdateOf(outcome) };
   }
   const [deleted, revision] = [countDone(outcome), lastRevisionOf(outcome)];
-  return {
+  const result: CommandResult = {
     ...journalUpdateOf(outcome),
     lines:
       context.isInteractive && deleted > 0
@@ -176,6 +177,10 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange,
     exit: deleted > 0 ? 0 : 3,
     trailer: `rev ${revision}  ${elapsedSince(started)}`,
   };
+  const { prefix } = args.flags;
+  return deleted === 0 && prefix?.includes('*')
+    ? withAdvice(context, result, await explainMissingKey(context, args, prefix))
+    : result;
 }
 
 async function reportStop(context: CommandContext, args: Args, outcome: Outcome, stop: Stop): Promise<CommandResult> {

@@ -82,6 +82,7 @@ it.each([
   ['history config', 3, 'history --prefix config/'],
   ['del config', 3, 'del --prefix config/'],
   ['del config/ --dry-run', 3, 'del --prefix config/ --dry-run'],
+  ['del --prefix config/*', 3, 'del --prefix config/'],
   ['cp config saved', 3, 'copy config/ saved/ --prefix'],
   ['mv config/ saved/', 3, 'rename config/ saved/ --prefix'],
 ])('changes nothing for %s, and advises a line that works', async (line, exit, advice) => {
