@@ -18,6 +18,8 @@ const LONE_KEYS = 4;
 /** Long enough for an election. Every fourth client gives up early, so that outcomes stay unknown. */
 const LONG_DEADLINE_MS = 2_000;
 const SHORT_DEADLINE_MS = 80;
+/** One in this many clients ends its calls by a signal instead of a deadline. */
+const CLIENTS_PER_SIGNAL = 3;
 const CLIENTS_PER_LEASE_HOLDER = 8;
 /** The share of steps in which a client makes several writes at once, which then travel as a batch. */
 const BATCH_SHARE = 0.05;
@@ -36,17 +38,17 @@ export interface TortureLoadOptions {
   readonly onWritten: (written: Written) => void;
 }
 
-const PREFIX = 'torture';
+export const TORTURE_PREFIX = 'torture';
 
 export function tortureEpochKeys(epoch: number): readonly string[] {
   const group = (name: string): string[] =>
     Array.from({ length: KEYS_OF_A_GROUP }, (_, at) => `${groupPrefix(epoch, name)}${at}`);
-  const lone = Array.from({ length: LONE_KEYS }, (_, at) => `${PREFIX}/${epoch}/lone${at}`);
+  const lone = Array.from({ length: LONE_KEYS }, (_, at) => `${TORTURE_PREFIX}/${epoch}/lone${at}`);
   return [...GROUPS.flatMap(group), ...lone];
 }
 
 function groupPrefix(epoch: number, name: string): string {
-  return `${PREFIX}/${epoch}/${name}/`;
+  return `${TORTURE_PREFIX}/${epoch}/${name}/`;
 }
 
 export class TortureLoad {
@@ -77,7 +79,7 @@ export class TortureLoad {
     if (this.#options.skipsLeases === true || at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
     const { epoch, recorder } = this.#options;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
-    return [new LeaseHolder({ kv, recorder, prefix: `${PREFIX}/${epoch}/leased${at}.` })];
+    return [new LeaseHolder({ kv, recorder, prefix: `${TORTURE_PREFIX}/${epoch}/leased${at}.` })];
   }
 
   async #work(client: KvClient, at: number): Promise<void> {
@@ -86,10 +88,11 @@ export class TortureLoad {
     const spacingMs = (1_000 * clients.length) / perSecond;
     const log = historyLog(recorder, `c${at}`, meter);
     const deadlineMs = at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS;
-    const kv = recordedClient(client, log, deadlineMs);
+    const limit = at % CLIENTS_PER_SIGNAL === 0 ? 'signal' : 'deadline';
+    const kv = recordedClient(client, log, deadlineMs, limit);
     // A process of the history has one call at a time, so each write of a batch has a process of its own.
     const batchWriters = Array.from({ length: BATCH_WRITES }, (_, place) =>
-      recordedClient(client, historyLog(recorder, `c${at}w${place}`, meter), deadlineMs),
+      recordedClient(client, historyLog(recorder, `c${at}w${place}`, meter), deadlineMs, limit),
     );
     const seen = new Map<string, string | null>();
     let due = performance.now() + mine.next() * spacingMs;

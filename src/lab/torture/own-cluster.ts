@@ -10,7 +10,10 @@ import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { type StartClusterOptions, startCluster } from '../../ops/cluster/launch/lifecycle.ts';
+import { nodeProgramFile, programFile } from '../../ops/cluster/processes/program.ts';
+import { deliverTokenChange } from '../../ops/manage/token.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
+import { addLimitedToken } from './limited-token.ts';
 
 export interface TortureCluster {
   readonly driver: ClusterDriver;
@@ -50,13 +53,18 @@ export async function startTortureCluster(
   const driver = await openAnyLocalCluster(NAME, { home, ...(hold ?? {}) });
   const token = await readAccessToken(dir, 'client');
   const connect = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
+  // Nodes up to release 0.6.0 refuse the cancellations of a limited token.
+  const isMixed = file.nodes.some(({ id }) => nodeProgramFile(id) !== programFile());
+  const limitedToken = isEtcd || isMixed ? token : await addLimitedToken(dir);
+  if (limitedToken !== token) await deliverTokenChange({ dir, file }, limitedToken, true);
   // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
   // others.
   const ports = isEtcd ? file.nodes.map(({ port }) => port) : Object.values(file.options.etcdApi?.ports ?? {});
   const etcd = target === 'store' ? null : await import('./etcd-clients.ts');
   const own = Array.from({ length: clients }, (_, index) => {
-    if (etcd !== null) return etcd.createEtcdClient(ports, index, isEtcd ? null : token);
-    const kv = connect();
+    const ownToken = index % 2 === 1 ? limitedToken : token;
+    if (etcd !== null) return etcd.createEtcdClient(ports, index, isEtcd ? null : ownToken);
+    const kv = new ClusterClient({ endpoints: file.nodes, token: ownToken });
     return { kv, close: () => kv.close() };
   });
   await driver.refresh(1_000);

@@ -1,5 +1,5 @@
 import type { OperationRecorder } from '../../check/operation-recorder.ts';
-import type { KvClient } from '../../client/kv-client.ts';
+import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { type CallLog, recordCalls } from '../../ops/cluster/watch/record-calls.ts';
 import type { OperationRateMeter } from './operation-rate-meter.ts';
 
@@ -24,6 +24,12 @@ export function historyLog(recorder: OperationRecorder, name: string, meter?: Op
   };
 }
 
-export function recordedClient(kv: KvClient, log: CallLog<number>, deadlineMs: number): KvClient {
-  return recordCalls(kv, log).wrap((call) => (method, params, options) => call(method, params, { deadlineMs, ...options }));
+export function recordedClient(
+  kv: KvClient,
+  log: CallLog<number>,
+  deadlineMs: number,
+  limit: 'deadline' | 'signal' = 'deadline',
+): KvClient {
+  const limitCall = (): CallOptions => (limit === 'signal' ? { signal: AbortSignal.timeout(deadlineMs) } : { deadlineMs });
+  return recordCalls(kv, log).wrap((call) => (method, params, options) => call(method, params, { ...limitCall(), ...options }));
 }

@@ -19,6 +19,7 @@ import type { TortureResult } from './result.ts';
 import { CONVERGENCE_MS, RECOVERY_MS, type TortureRunContext } from './run-context.ts';
 import { generateTortureEpochs, type TortureEpochFaultPlan } from './schedule.ts';
 import { StateChecks } from './state-checks.ts';
+import { findStuckClients } from './stuck-clients.ts';
 
 const RATE_WINDOW_MS = 1_000;
 const BACK_WINDOW_MS = 500;
@@ -76,6 +77,7 @@ export class TortureRun {
         // nothing new.
         if (isLast || this.#findings.isOver) break;
       }
+      await this.#checkClients();
       if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) await this.#replaceMembers();
       if (!this.#aborted) {
         this.#enter('last look');
@@ -171,6 +173,12 @@ export class TortureRun {
   async #checkLongLived(when: string): Promise<void> {
     if (this.#longLived === null || this.#findings.isOver || this.#findings.isViolated) return;
     this.#findings.violations.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
+  }
+
+  async #checkClients(): Promise<void> {
+    if (this.#findings.isOver || this.#findings.isViolated) return;
+    const stuck = await findStuckClients(this.#parts.clients, { deadlineMs: RECOVERY_MS, signal: this.#parts.signal });
+    if (!this.#aborted) this.#findings.failures.push(...stuck);
   }
 
   /** Replaces the first members that are left, so that no address remains which the long-lived clients were given. */

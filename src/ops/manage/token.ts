@@ -97,7 +97,7 @@ async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: s
       throw error;
     });
   });
-  const notes = [...(await deliver(cluster, token, true)), ...warnOfRules(cluster, rules)];
+  const notes = [...(await deliverTokenChange(cluster, token, true)), ...warnOfRules(cluster, rules)];
   const summary = `added the ${role} token "${name}", which may ${isLimited ? describeRules(rules) : 'read and write all keys'}`;
   const json = { name, role, rules: isLimited ? rules : null, ...(out === null ? { token } : { file: out }), notes };
   // Standard output has only the token, so that a script can capture it.
@@ -127,13 +127,13 @@ async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name
     await saveTokenFile(file, kept.join('\n'));
     return found;
   });
-  const notes = await deliver(cluster, token, false);
+  const notes = await deliverTokenChange(cluster, token, false);
   await printLinesOrJson(io, globals, [`removed the ${role} token "${name}"`, ...notes], { name, role, notes });
   return 0;
 }
 
 /** Waits until the running nodes of a local cluster have loaded the change. Returns what is left to do. */
-async function deliver({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
+export async function deliverTokenChange({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
   if (file === null)
     return [
       `The nodes do not know this yet. Next (with --offline if they are not running): raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
