@@ -10,7 +10,15 @@ import type { Aim } from './bug.ts';
 export { RECOVERY_P99_LIMIT_MS };
 
 /** What an exhibit does not ask for is left out, which makes its seeds quicker. */
-const PLAIN = { transactions: false, distant: false, programs: null, folders: false, hardship: null, bursts: false } as const;
+const PLAIN = {
+  transactions: false,
+  distant: false,
+  programs: null,
+  folders: false,
+  hardship: null,
+  bursts: false,
+  variesClients: false,
+} as const;
 
 /** One that breaks a promise is another matter. */
 export async function isSeedSlow(seed: number): Promise<boolean> {

@@ -16,6 +16,7 @@
  *   It cannot know which releases they run.
  * - A client gets time to learn the members before the only voter that it knows is paused (run.ts). It has no other address.
  * - After the healing, calls have deadlines of 1.5 s (clients/sim-caller.ts). The shortest drawn ones are below a round trip.
+ *   Only while a node is paused, and none is distant, do signals end calls after 400 ms.
  * - A session may expire in a seed with small sessions (invariant-monitor.ts). Its table cannot hold all clients or replies.
  * - A due snapshot may wait while its node has no leader or repairs its log (snapshot-monitor.ts). Its members may be uncertain.
  * - History may be shorter after a disk error or beside an older release (invariant-monitor.ts). Its file is lost, or the

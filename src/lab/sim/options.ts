@@ -12,6 +12,7 @@ import {
   WIDE_RAFT_FEATURE,
 } from '../../store/raft/members/features.ts';
 import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
+import { drawLimitedTokens } from './clients/client-settings.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
@@ -55,6 +56,8 @@ export interface SimOptions {
   readonly programs: LastClientFault | null;
   /** Whether one more client overlaps its writes (clients/bursts). Such a seed also has orderly stops and a full quota. */
   readonly bursts?: boolean;
+  /** Whether about half of the clients have a limited token, and about half end their calls by a signal (client-settings.ts). */
+  readonly variesClients: boolean;
   /** The deadline of each call of a caller. */
   readonly attemptMs: number;
   /** Milliseconds after which a simulated client gives up an operation, whose outcome is then unknown to it. */
@@ -133,11 +136,21 @@ export interface SimOptionOverrides {
   readonly bursts?: boolean;
   /** Default: some seeds have programs. */
   readonly programs?: LastClientFault | null;
+  /** Default: true. */
+  readonly variesClients?: boolean;
 }
 
 type UsualOptions = Omit<
   SimOptions,
-  'aimsFaults' | 'quotaBytes' | 'drawsEdges' | 'distances' | 'cutsAreFirewalls' | 'folders' | 'hardship' | 'programs'
+  | 'aimsFaults'
+  | 'quotaBytes'
+  | 'drawsEdges'
+  | 'distances'
+  | 'cutsAreFirewalls'
+  | 'folders'
+  | 'hardship'
+  | 'programs'
+  | 'variesClients'
 >;
 
 const SECONDS = 12;
@@ -220,7 +233,8 @@ function addBursts(options: SimOptions, overrides: SimOptionOverrides): SimOptio
 }
 
 function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
-  const drawn = { ...usual, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
+  const { variesClients = true } = overrides;
+  const drawn = { ...usual, variesClients, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
   const distances = drawDistances(usual.seed, overrides.distant);
   return addPrograms(fitToDistances(vary({ ...drawn, drawsEdges: false, programs: null, distances })), overrides);
 }
@@ -409,6 +423,13 @@ function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): s
   return `${lastMs === 0 ? 'all at once' : `within ${lastMs} ms`}, ${isConfirmed ? 'confirmed as a new cluster' : 'unconfirmed'}`;
 }
 
+function describeLimitedTokens(options: SimOptions): string {
+  const isInRun = (name: string): boolean =>
+    name.startsWith('p') ? options.programs !== null : name !== 'b1' || options.bursts === true;
+  const names = drawLimitedTokens(options).map(({ name }) => name);
+  return names.filter(isInRun).join(', ') || 'none';
+}
+
 function describeTransactions({ transactions }: SimOptions): string {
   if (transactions === null) return 'none';
   const { byteValues, leaseTtlMs, share } = transactions;
@@ -434,6 +455,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       'patience',
       `${options.attemptMs} ms for a call, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of requests disturbed`,
     ],
+    ['limited tokens', describeLimitedTokens(options)],
     ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
     ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],

@@ -12,6 +12,7 @@ import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { SnapshotPolicy } from '../../store/replica/snapshotter.ts';
 import { BinaryKeyLoad } from './clients/binary-key-load.ts';
 import { BurstLoad } from './clients/bursts/burst-load.ts';
+import { drawLimitedTokens } from './clients/client-settings.ts';
 import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
@@ -25,7 +26,7 @@ import { floodNarrowLinks } from './faults/large-writes.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
 import type { WindowCounts } from './faults/windows.ts';
 import { SimCluster } from './machine/cluster.ts';
-import type { SimNode } from './machine/node.ts';
+import type { SimNode, SimReplicaSettings } from './machine/node.ts';
 import type { SimOptions } from './options.ts';
 import { SnapshotMonitor } from './snapshot-monitor.ts';
 import { SimTrace, type SimTraceLine } from './trace.ts';
@@ -124,15 +125,9 @@ class Simulation {
     this.#setting = setting;
     this.#slowdown = slowdownOf(options);
     this.#schedule = setting.schedule ?? randomFaultSchedule(options, random.fork('nemesis'));
-    const { nodes, latencyMs, syncMs, segmentBytes, leases, limits, memberLimits, applySlice } = options;
+    const { nodes, latencyMs, syncMs, segmentBytes } = options;
     const onDown = (node: SimNode, byItself: boolean): void => {
       if (byItself) this.#injector.restartLater(node, SUPERVISOR_MS);
-    };
-    const replicaSettings = {
-      limits: { snapshotPieceBytes: 700, ...limits },
-      applySlice,
-      ...memberLimits,
-      ...(leases === null ? {} : { leaseMs: leases.leaseMs }),
     };
     const parts = {
       random,
@@ -142,11 +137,12 @@ class Simulation {
       syncMs,
       segmentBytes,
       snapshotPolicy: snapshotPolicyOf(options),
-      replicaSettings,
+      replicaSettings: replicaSettingsOf(options),
     };
     const cluster = new SimCluster({
       ...parts,
       quotaBytes: options.quotaBytes,
+      limitedTokens: drawLimitedTokens(options),
       distances: options.distances,
       cutsAreFirewalls: options.cutsAreFirewalls,
       note,
@@ -163,11 +159,16 @@ class Simulation {
       plants: plants ?? {},
       onOperation: (operation) => note(operation.process, describeOperation(operation)),
     });
-    const programs = { cluster, random: random.fork('programs'), slowdown: this.#slowdown, note };
+    const programs = {
+      cluster,
+      random: random.fork('programs'),
+      slowdown: this.#slowdown,
+      writesLast: options.variesClients,
+      note,
+    };
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
     this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
-    const { sessionReplies } = options.memberLimits.sessionLimits;
-    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), sessionReplies, note) : null;
+    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), options, note) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
   }
 
@@ -220,6 +221,7 @@ class Simulation {
     await this.#endure('full-disks', fillAllDisks);
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
+    await this.#expectLastWrites();
     this.#workload.close();
     this.#bursts?.close();
     await this.#finishPrograms();
@@ -278,6 +280,17 @@ class Simulation {
     const sinceMs = this.#cluster.queue.now;
     this.#workload.expectProgress();
     await this.#until(invariant, () => this.#workload.hasProgressed(sinceMs, true));
+  }
+
+  async #expectLastWrites(): Promise<void> {
+    if (!this.#setting.options.variesClients) return;
+    const waiting = new Set([...this.#workload.clients, ...(this.#bursts === null ? [] : [this.#bursts.client])]);
+    for (const client of waiting)
+      client.writeLast().then(
+        () => waiting.delete(client),
+        (error: unknown) => this.#cluster.queue.fail(error),
+      );
+    await this.#until('every client writes beyond its window of sequence numbers', () => waiting.size === 0);
   }
 
   async #finishPrograms(): Promise<void> {
@@ -341,7 +354,10 @@ class Simulation {
     const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
     this.#trace.note('sim', `still ailing: ${ailment.kind}`);
+    // Between regions, a call may need more time than a hurried one has.
+    this.#workload.setHurried(ailment.kind === 'paused' && this.#slowdown === 1);
     await this.#expectProgress('a cluster with one faulty part makes progress');
+    this.#workload.setHurried(false);
     await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
     // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
     await this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
@@ -448,6 +464,15 @@ class Simulation {
       ...(this.#excuse !== null && { excuse: this.#excuse }),
     };
   }
+}
+
+function replicaSettingsOf({ applySlice, leases, limits, memberLimits }: SimOptions): SimReplicaSettings {
+  return {
+    limits: { snapshotPieceBytes: 700, ...limits },
+    applySlice,
+    ...memberLimits,
+    ...(leases === null ? {} : { leaseMs: leases.leaseMs }),
+  };
 }
 
 function snapshotPolicyOf(options: SimOptions): Partial<SnapshotPolicy> {

@@ -54,6 +54,27 @@ export const CLIENT_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: /not lost when it is granted/, programs: 'outage' },
   },
   {
+    name: 'cancellation-forbidden',
+    title: 'A node refuses the delete with which the client of a limited token cancels a write',
+    source: 'release 0.6.0',
+    edits: [
+      { file: 'store/net/access/limited-calls.ts', find: 'if (isCancellation(method, params) &&', replace: 'if (false &&' },
+    ],
+    caught: { by: 'simulation', breaks: /beyond its window|makes progress/, variesClients: true },
+  },
+  {
+    name: 'abort-hides-silence',
+    title: 'A client stays with a hung leader if its calls end by a signal',
+    source: 'release 0.6.0',
+    edits: [{ file: 'client/caller.ts', find: '? this.#silences.isSilent(endpoint) :', replace: '? false :' }],
+    caught: {
+      by: 'simulation',
+      breaks: /one faulty part makes progress/,
+      variesClients: true,
+      options: { ailment: { kind: 'paused', ofLeader: true, isHandedLead: false } },
+    },
+  },
+  {
     name: 'pipelined-write-overtakes',
     title: 'The leader appends a write although it lacks an earlier one that the write must follow',
     source: 'Kafka: reordering with several requests in flight',

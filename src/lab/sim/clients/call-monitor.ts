@@ -90,7 +90,8 @@ export class CallMonitor {
 
 /** A command of another type is the one that cancels the write. */
 function asDrawn(command: KvCommand, action: SimClientRequest): KvCommand {
-  if (command.type === 'grant-lease' && action.type === 'grant-lease') return { ...action, request: command.request };
+  // The alias of a limited token's lease marks its owner, so it wins over the drawn one.
+  if (command.type === 'grant-lease' && action.type === 'grant-lease') return { ...action, ...command, ttlMs: action.ttlMs };
   if (command.type !== 'transaction' || action.type !== 'transaction' || action.etcd === undefined) return command;
   return { type: 'etcd-transaction', ...action.etcd, request: command.request };
 }

@@ -2,10 +2,13 @@ import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
+import { onAbort } from '../../../client/deadline.ts';
+import type { CallOptions } from '../../../client/kv-client.ts';
 import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../machine/disk.ts';
 import { ClientMachine, type RequestTap } from './client-machine.ts';
+import { answerFillers, writeBeyondWindow } from './last-write.ts';
 
 export interface InjectedSimClientBugs {
   readonly request?: (request: SessionRequestId) => SessionRequestId | null;
@@ -28,9 +31,11 @@ export interface SharedClientOptions {
   /** Is added to all sequence numbers. */
   readonly sequenceBase: number;
   readonly sessionWindow?: number;
+  readonly endsCallsBySignal: boolean;
   readonly plants: InjectedSimClientBugs;
 }
 
+const LAST_WRITE_MS = 4_000;
 const LATE: MillisecondRange = [20, 1_500];
 
 /**
@@ -54,11 +59,32 @@ export class SharedClient {
         ? this.#sendWrite(send, method, params as SessionRequestId, timeoutMs)
         : send(method, params, timeoutMs);
     };
-    this.kv = this.machine.connect(tap, { sessionWindow: options.sessionWindow });
+    this.kv = this.machine.connect((node, send) => answerFillers(node, tap(node, send)), {
+      sessionWindow: options.sessionWindow,
+    });
   }
 
   calm(): void {
     this.#isCalm = true;
+  }
+
+  get endsCallsBySignal(): boolean {
+    return this.#options.endsCallsBySignal;
+  }
+
+  /** Returns the options of a call that ends after `ms`, or when `givenUp` aborts. */
+  limit(ms: number, givenUp?: AbortSignal): CallOptions {
+    if (!this.endsCallsBySignal) return { deadlineMs: ms, ...(givenUp && { signal: givenUp }) };
+    const call = new AbortController();
+    this.machine.runtime.clock.after(ms, () => call.abort());
+    onAbort(givenUp, () => call.abort());
+    return { signal: call.signal };
+  }
+
+  /** Resolves once the client has written beyond its window of sequence numbers. */
+  async writeLast(): Promise<void> {
+    const write = (): Promise<unknown> => writeBeyondWindow(this.kv, this.machine.name, LAST_WRITE_MS);
+    await write().catch((error: unknown) => (error instanceof RpcError ? this.writeLast() : Promise.reject(error)));
   }
 
   /** Aborts a call once the client has seen the refusal that an observer has just got. Before that, its outcome would be unknown. */
@@ -97,11 +123,13 @@ export class SharedClient {
     const { session, sequence, acknowledged, after, [OBSERVER]: observer, ...rest } = params;
     const order = after && { after: after.map((earlier) => earlier + base) };
     const request = { session, sequence: sequence + base, acknowledged: acknowledged + base, ...order };
-    observer?.onSent(request);
+    // The log has the session's own id, of which a limited token knows only a cipher.
+    const logged = { ...request, session: this.machine.limitedToken?.limits?.sessions.decrypt(session) ?? session };
+    observer?.onSent(logged);
     try {
       return await send(method, { ...rest, ...(plants.request === undefined ? request : plants.request(request)) }, timeoutMs);
     } catch (error) {
-      if (error instanceof RpcError) observer?.onRefused(request, error);
+      if (error instanceof RpcError) observer?.onRefused(logged, error);
       throw error;
     }
   }

@@ -44,11 +44,13 @@ const SHORT_PAUSE: MillisecondRange = [0, 400];
 const QUIET_PAUSE_MS = 400;
 /** Two comparisons with a value at the limit would not fit into a log record. */
 const MAX_COMPARED_UNITS = 8_192;
+/** Less than the time after which a call looks for another node by itself. */
+const HURRIED_MS = 400;
 const AFTER_HEALING = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0 };
 
 /**
  * One caller of the workload. It makes one operation at a time through the published client, and checks the result against the
- * reference model. Each call has a deadline of `attemptMs`. Until `patienceMs` has passed, the caller then calls `retry()` after an
+ * reference model. Each call ends after `attemptMs`. Until `patienceMs` has passed, the caller then calls `retry()` after an
  * unknown outcome, and makes the call again after a definite one.
  */
 export class SimCaller {
@@ -70,6 +72,8 @@ export class SimCaller {
   mayFailFrom = -1;
   /** Whether the caller makes only a few calls a second. */
   isQuiet = false;
+  /** Whether the calls that end by a signal get little time. */
+  isHurried = false;
 
   constructor(name: string, options: SimCallerOptions) {
     this.#name = name;
@@ -147,8 +151,9 @@ export class SimCaller {
     const tag = { [OBSERVER]: this.#observerOf(operation) };
     let retry: RpcError['retry'];
     for (;;) {
-      const options = { ...path, deadlineMs: this.#behaviour.attemptMs, signal: givenUp.signal };
-      const dueAt = queue.now + options.deadlineMs;
+      const attemptMs = this.isHurried && client.endsCallsBySignal ? HURRIED_MS : this.#behaviour.attemptMs;
+      const options = { ...path, ...client.limit(attemptMs, givenUp.signal) };
+      const dueAt = queue.now + attemptMs;
       const call = retry === undefined ? callAction(client.kv, action, options, tag) : (retry(options) as Promise<SimSuccess>);
       const ended = await call.catch((error: unknown) => (error instanceof RpcError ? error : Promise.reject(error)));
       const lateMs = queue.now - dueAt;
@@ -190,6 +195,7 @@ export class SimCaller {
     const readsTooMuch = (): boolean =>
       action.type === 'transaction' && this.#options.cluster.referee.model.readsTooMuch({ ...action, request: null }, floor);
     assert(!isOverLimit || action.isLegal === false || readsTooMuch(), WITHIN_LIMITS, () => [action.type, message]);
+    assert(kind !== 'FORBIDDEN' || action.type === 'compact', 'a token may do what its rules allow', () => message);
     if (kind === 'LEASE_NOT_FOUND') this.#lease = null;
     return { outcome: outcome === 'unknown' ? 'unknown' : 'failed' };
   }
@@ -206,7 +212,7 @@ export class SimCaller {
     }
     if (lease !== undefined) this.#lease = lease;
     if (action.type === 'grant-lease' && typeof lease === 'number') {
-      this.#alias = action.alias;
+      this.#alias = this.#options.client.machine.limitedToken === undefined ? action.alias : referee.model.publicIdOf(lease);
       // An earlier attempt may have granted the lease, so its time counts from the first call.
       referee.leases.renewed(lease, action.ttlMs, callMs);
     }

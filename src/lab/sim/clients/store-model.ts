@@ -90,6 +90,10 @@ export class StoreModel {
     return this.#replies[index - 1] ?? [];
   }
 
+  publicIdOf(lease: number): string | undefined {
+    return this.#publicIds.get(lease);
+  }
+
   effectOf(value: string): Revision | null {
     return this.#effects.get(value) ?? null;
   }

@@ -49,6 +49,8 @@ export function randomTransactionLoad(seed: number, wanted?: boolean): Transacti
 
 export interface OperationOptions {
   readonly keys: number;
+  /** The end of a range that includes the last key; null for no end. */
+  readonly keysEnd: string | null;
   readonly use: TransactionLoad;
   /** Prefix of all values that the simulated client's operation writes, so that no value is written twice. */
   readonly name: string;
@@ -131,9 +133,9 @@ function drawOperations(draw: OperationOptions, firstNumber: number, random: Ran
 }
 
 /** The transaction reads all keys first, so that the linearizability checker knows which ones it deletes. */
-function drawRangeDeletion({ keys }: OperationOptions, random: RandomSource): readonly TransactionOperation[] {
+function drawRangeDeletion({ keys, keysEnd }: OperationOptions, random: RandomSource): readonly TransactionOperation[] {
   const start = `k${random.integer(0, keys)}`;
-  const end = random.next() < 0.5 ? null : `k${random.integer(0, keys)}~`;
+  const end = random.next() < 0.5 ? keysEnd : `k${random.integer(0, keys)}~`;
   return [
     { type: 'range', query: SIM_ALL_KEYS_QUERY },
     { type: 'delete', start, end },

@@ -5,6 +5,7 @@ import { mayStarveCallers } from '../exemptions.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimOptions } from '../options.ts';
 import { CallMonitor } from './call-monitor.ts';
+import { CALLER_KEYS_END, endsCallsBySignal } from './client-settings.ts';
 import { drawEdge, drawLargeValue, type EdgeRequest } from './edges.ts';
 import { inEtcdForm } from './etcd-use.ts';
 import type { SimClientRequest, SimHistoryOperation } from './history.ts';
@@ -69,6 +70,7 @@ export class SimWorkload {
         strayShare,
         burstMs,
         sequenceBase,
+        endsCallsBySignal: endsCallsBySignal(options, name),
         plants,
       });
       this.#shared.push(client);
@@ -77,6 +79,7 @@ export class SimWorkload {
     this.#callers = Array.from({ length: options.clients }, (_, i) => {
       const name = `c${i + 1}`;
       const client = this.#shared[Math.floor(i / options.clientsPerSession)] ?? connect(name);
+      const keysEnd = client.machine.limitedToken === undefined ? null : CALLER_KEYS_END;
       const useRandom = random.fork(`${name} transactions`);
       const draw: SimCallerOptions['draw'] = (from, index, known) => {
         const action = drawAction(options, from, `${name}.${index}`, known);
@@ -87,7 +90,7 @@ export class SimWorkload {
         // leader.
         if (i === 0 && useRandom.next() < use.keepAlives) return randomKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        const drawn = randomStoreOperation({ keys, use, name: `${name}.${index}`, known }, useRandom);
+        const drawn = randomStoreOperation({ keys, keysEnd, use, name: `${name}.${index}`, known }, useRandom);
         return use.etcdApi === true ? inEtcdForm(drawn, known, index * options.clients + i, useRandom) : drawn;
       };
       return new SimCaller(name, {
@@ -112,6 +115,10 @@ export class SimWorkload {
 
   get operations(): readonly SimHistoryOperation[] {
     return this.#operations;
+  }
+
+  get clients(): readonly SharedClient[] {
+    return this.#shared;
   }
 
   get isIdle(): boolean {
@@ -144,6 +151,10 @@ export class SimWorkload {
 
   setQuiet(isQuiet: boolean): void {
     for (const caller of this.#callers) caller.isQuiet = isQuiet;
+  }
+
+  setHurried(isHurried: boolean): void {
+    for (const caller of this.#callers) caller.isHurried = isHurried;
   }
 
   /** Call it when all callers are idle. */

@@ -9,6 +9,7 @@ import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
 import {
   ANY_KEYS_FEATURE,
   BATCH_FEATURE,
+  ETCD_RAFT_FEATURE,
   HISTORY_FEATURE,
   SUPPORTED_RAFT_FEATURES,
 } from '../../../store/raft/members/features.ts';
@@ -90,8 +91,8 @@ export class SimNodeRaftSettingsSource {
     const isWrong = wrongList?.node === id && !this.#isCorrected && random.next() < 0.5;
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
-    // Releases 0.4.0, 0.5.0 and 0.6.0 have each added one of these.
-    const recent: readonly (string | null)[] = [HISTORY_FEATURE, BATCH_FEATURE, ANY_KEYS_FEATURE];
+    // Releases 0.3.0 to 0.6.0 have each added one of these.
+    const recent: readonly (string | null)[] = [ETCD_RAFT_FEATURE, HISTORY_FEATURE, BATCH_FEATURE, ANY_KEYS_FEATURE];
     const missing = [lacks, ...recent.slice(recent.indexOf(lacks) + 1)];
     const features = SUPPORTED_RAFT_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
     return {

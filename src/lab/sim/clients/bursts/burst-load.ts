@@ -8,6 +8,8 @@ import type { RangeResult } from '../../../../store/kv/commands.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { drawMs, type MillisecondRange } from '../../machine/disk.ts';
 import type { SimNode } from '../../machine/node.ts';
+import type { SimOptions } from '../../options.ts';
+import { endsCallsBySignal } from '../client-settings.ts';
 import { SIM_ALL_KEYS_QUERY } from '../history.ts';
 import { type AttemptObserver, OBSERVER, SharedClient } from '../shared-client.ts';
 import { callAction, type SimSuccess } from '../wire-calls.ts';
@@ -41,7 +43,8 @@ export class BurstLoad {
   readonly #calm = new AbortController();
   #pending = 0;
 
-  constructor(cluster: SimCluster, random: RandomSource, sessionReplies: number, note: (who: string, what: string) => void) {
+  constructor(cluster: SimCluster, random: RandomSource, options: SimOptions, note: (who: string, what: string) => void) {
+    const { sessionReplies } = options.memberLimits.sessionLimits;
     this.#cluster = cluster;
     this.#random = random;
     this.#note = (what) => note('b1', what);
@@ -52,11 +55,16 @@ export class BurstLoad {
       sequenceBase: 0,
       // As in a real cluster, the client's window is half of the replies that its session keeps.
       sessionWindow: Math.ceil(sessionReplies / 2),
+      endsCallsBySignal: endsCallsBySignal(options, 'b1'),
       plants: {},
     });
     this.#repeat(BURST_GAP, async () => this.#startBurst());
     this.#repeat(READ_GAP, () => (random.next() < 0.5 ? this.#readStale() : this.#backUp()).catch(toCallError));
     this.#repeat(RELAY_GAP, () => this.#avoidLeader());
+  }
+
+  get client(): SharedClient {
+    return this.#client;
   }
 
   /** A request would seldom arrive between the turns of a large revision, so this reads the state directly, as its handler does. */
@@ -116,13 +124,13 @@ export class BurstLoad {
         if (kind === 'STORAGE_FULL' && this.#random.next() < 0.7) this.#client.giveUp(givenUp);
       },
     };
-    const options = { deadlineMs: this.#pick(DEADLINES_MS), signal: givenUp.signal };
+    const options = this.#client.limit(this.#pick(DEADLINES_MS), givenUp.signal);
     this.#pending += 1;
     let ended = await callAction(this.#client.kv, write.action, options, { [OBSERVER]: observer }).catch(toCallError);
     if (ended instanceof RpcError && ended.retry !== undefined && this.#random.next() < 0.5) {
       // A later write may cancel or supersede this one meanwhile.
       await this.#pause(this.#pick([0, 300]));
-      ended = await (ended.retry({ deadlineMs: this.#pick(DEADLINES_MS) }) as Promise<SimSuccess>).catch(toCallError);
+      ended = await (ended.retry(this.#client.limit(this.#pick(DEADLINES_MS))) as Promise<SimSuccess>).catch(toCallError);
     }
     this.#pending -= 1;
     if (!(ended instanceof RpcError)) write.result = ended;

@@ -6,6 +6,7 @@ import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
 import { ClientMachine } from '../client-machine.ts';
+import { answerFillers, writeBeyondWindow } from '../last-write.ts';
 import { CallJudge, LONG_ENOUGH_MS } from './call-judge.ts';
 import { checkWatch, openCheckedMirror, showsState } from './observers.ts';
 import { MIRRORED_PREFIX, type ProgramKeys, programKeysOf } from './program-keys.ts';
@@ -25,6 +26,8 @@ export interface SimProgramOptions {
   readonly cluster: SimCluster;
   readonly random: RandomSource;
   readonly slowdown: number;
+  /** Whether the program ends with a write beyond its window of sequence numbers. */
+  readonly writesLast: boolean;
   readonly note: (who: string, what: string) => void;
 }
 
@@ -86,7 +89,7 @@ export class SimProgram {
 
   #connect(): ClusterClient {
     const { model } = this.#options.cluster.referee;
-    const kv = this.machine.connect();
+    const kv = this.machine.connect(this.#options.writesLast ? answerFillers : undefined);
     this.#clients += 1;
     checkWatch(kv, model, this.#keys.counter).catch(this.#fail);
     this.#mirror = openCheckedMirror(kv, model, MIRRORED_PREFIX, this.#fail);
@@ -108,6 +111,7 @@ export class SimProgram {
       await sleep(this.machine.runtime.clock, random.integer(1, LONGEST_PAUSE_MS));
     }
     for (const name of this.#lastTasks) await this.#runLongTask(name);
+    if (this.#options.writesLast) await this.#writeLast();
     await this.#awaitMirror();
     assert(await this.#end(this.#longDeadlineMs), 'a call succeeds if it has a path to a majority for long enough', () => 'end');
     this.isDone = true;
@@ -144,6 +148,11 @@ export class SimProgram {
       neverWritten: (value) => this.#neverWritten.push(value),
       holds: (lease) => this.#leases.push(lease),
     });
+  }
+
+  async #writeLast(): Promise<void> {
+    const deadlineMs = this.#longDeadlineMs;
+    await this.judge.judge('last write', deadlineMs, () => writeBeyondWindow(this.#kv, this.machine.name, deadlineMs));
   }
 
   async #awaitMirror(): Promise<void> {
