@@ -45,6 +45,7 @@ export class SimulatedConsole {
     this.#statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes: env.driver.status().nodes });
     this.driver = {
       ...env.driver,
+      kvAt: (node) => env.driver.kv.wrap(() => env.at(node)),
       status: () => this.#statuses.status,
       onEvent: (listener) => {
         for (const event of this.#events) listener(event);

@@ -1,15 +1,9 @@
 /** The environment of a scenario: real processes in real time, or simulated machines in virtual time. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { Clock } from '../../base/clock.ts';
-import { LIMITS } from '../../base/limits.ts';
-import { clamp } from '../../base/numbers.ts';
-import { type Call, routeOf } from '../../client/call.ts';
-import type { NodeDialer, NodeDialOptions } from '../../client/connection.ts';
+import type { Call } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { FlightVerb, InFlightMessage } from '../../ops/cluster/trace/debugger.ts';
-import { parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { FlightGate } from '../sim/machine/flights.ts';
 
 export interface VirtualControls {
@@ -54,27 +48,3 @@ export interface ScenarioClusterSpec {
 }
 
 export type ScenarioEnvironmentFactory = (shape: ScenarioClusterSpec) => Promise<ScenarioEnvironment>;
-
-/** Adds the deadline to the parameters of a method that takes one, and turns forwarding off unless they ask for it. */
-function directParams(method: RpcMethodName, params: unknown, deadlineMs: number): object {
-  if (routeOf(method) === 'node') return params as object;
-  return {
-    forward: false,
-    ...(params as object),
-    deadlineMs: clamp(Math.ceil(deadlineMs), 1, LIMITS.maxRequestDeadlineMs),
-  };
-}
-
-/** Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is an unknown outcome. */
-export function callOnce(dial: NodeDialer, clock: Pick<Clock, 'now'>, target: Pick<NodeDialOptions, 'url' | 'token'>): Call {
-  return async (method, params, { deadlineMs = LIMITS.requestDeadlineMs }) => {
-    const until = clock.now() + deadlineMs;
-    const connection = await dial({ ...target, ca: null, timeoutMs: deadlineMs, onNotification: () => {}, onClose: () => {} });
-    try {
-      const leftMs = Math.max(1, Math.floor(until - clock.now()));
-      return parseRpcResult(method, await connection.request(method, directParams(method, params, leftMs), leftMs));
-    } finally {
-      connection.close();
-    }
-  };
-}

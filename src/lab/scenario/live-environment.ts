@@ -5,9 +5,9 @@ import { realClock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { Call } from '../../client/call.ts';
 import { dialNode } from '../../client/dial.ts';
+import { callOnce } from '../../ops/cluster/call-once.ts';
 import type { ClusterDriver, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { ScenarioEnvironment } from './environment.ts';
-import { callOnce } from './environment.ts';
 
 const POLL_MS = 20;
 const REFRESH_MS = 400;

@@ -7,6 +7,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandSpec } from '../../ops/commands/command.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
+import { assertSendableToNode } from '../../ops/commands/keys/at-command.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
 import { commandNamesAndAliases, findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
@@ -229,8 +230,7 @@ function parseCommand(text: string): ScenarioCommand {
     ]);
     throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/reference/scenarios.md lists them' });
   }
-  if (at !== null && spec.group !== 'keys and values')
-    throw new UsageError(`${spec.name} cannot be sent to one node`, { next: `write ${line}` });
+  if (at !== null) assertSendableToNode(spec, line);
   if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
     throw new UsageError('a scenario must be repeatable, so it cannot use random', { next: 'name a node' });
   splitArguments(spec, rest);

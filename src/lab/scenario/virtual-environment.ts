@@ -12,6 +12,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type Call, isReadOnly, isStale, routeOf } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
+import { callOnce } from '../../ops/cluster/call-once.ts';
 import { type FlightVerb, isAuxiliary } from '../../ops/cluster/trace/debugger.ts';
 import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { Replica } from '../../store/replica/replica.ts';
@@ -29,7 +30,6 @@ import { type SimNode, TURN_MS } from '../sim/machine/node.ts';
 import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { SimTrace } from '../sim/trace.ts';
 import type { ScenarioClusterSpec, ScenarioEnvironment, VirtualControls } from './environment.ts';
-import { callOnce } from './environment.ts';
 import { VirtualDriver } from './virtual-driver.ts';
 import { VirtualServer } from './virtual-server.ts';
 

@@ -456,6 +456,8 @@ export interface ClusterDriver {
   /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */
   readonly close: () => Promise<void>;
 
+  /** The keys as one node serves them: it forwards no request, and none is retried. Absent if members always forward. */
+  readonly kvAt?: ((node: NodeId) => KvClient) | undefined;
   /** The groups that `act` has a handler for. */
   readonly actionGroups?: readonly ActionGroup[];
   readonly faultLimits?: FaultLimits | undefined;

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import type { Call } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
@@ -73,6 +74,8 @@ export interface RemoteDriverOptions {
 export interface NativeDriverOptions {
   readonly start: ClusterNameAndNodes;
   readonly client: ClusterClient;
+  /** Calls the node at a URL once, with the credentials of `client`. */
+  readonly callAt?: (url: string) => Call;
   readonly local: LocalDriverOptions | null;
   /** Access for administration by URL. Without it, a cluster that has no folder on this machine cannot be administered. */
   readonly remote?: RemoteDriverOptions | null;
@@ -88,6 +91,7 @@ const NO_DATABASE_FILE =
 
 export class NativeDriver implements ClusterDriver {
   readonly kv: KvClient;
+  readonly kvAt: ClusterDriver['kvAt'];
   readonly actionGroups: readonly ActionGroup[];
   readonly checks: DriverChecks | undefined;
   readonly detach: (() => void) | undefined;
@@ -106,14 +110,16 @@ export class NativeDriver implements ClusterDriver {
   #hasPolled = false;
   #closing: Promise<void> | null = null;
 
-  constructor({ start, client, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
+  constructor({ start, client, callAt, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
     this.#client = client;
     this.#checks = new LiveChecks({
       // The checks read every entry of every node, and need no commands, which would triple the size of the rows.
       logRows: (node, from, limit) => this.#client.logRows(node, from, limit, { retry: false }),
       onBreach: (text) => this.#watch.breach(text),
     });
-    this.kv = limitToReadableKeys(watch ? this.#checks.watched(client) : client, start.limitedToken);
+    const offer = (kv: KvClient): KvClient => limitToReadableKeys(watch ? this.#checks.watched(kv) : kv, start.limitedToken);
+    this.kv = offer(client);
+    this.kvAt = callAt && ((node) => offer(client.wrap(() => callAt(this.#urlOf(node)))));
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
@@ -134,6 +140,12 @@ export class NativeDriver implements ClusterDriver {
   readonly ownsNodes = (): boolean => this.#ownsNodes;
 
   readonly status = (): ClusterStatus => this.#statuses.status;
+
+  #urlOf(node: NodeId): string {
+    const url = this.#statuses.node(node)?.url;
+    if (url === undefined) throw new ClusterError(`There is no node ${node}.`);
+    return url;
+  }
 
   /** Reads the process states and the active faults on this machine. Sends no request to a node. */
   poll(): Promise<void> {

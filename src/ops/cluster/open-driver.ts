@@ -4,10 +4,12 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
+import { realClock } from '../../base/clock.ts';
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
 import { sameUrl } from '../../base/same-url.ts';
 import { editedText } from '../../base/text/edited-text.ts';
+import type { Call } from '../../client/call.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import { describeClusterMix } from '../../client/cluster-pin.ts';
 import type { NodeDialer } from '../../client/connection.ts';
@@ -18,6 +20,7 @@ import type { MemberAddress } from '../../store/net/api/service.ts';
 import { classifyConnectFailure, describeDialFailure } from '../../store/net/connect-problem.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
+import { callOnce } from './call-once.ts';
 import { recognizePods } from './deployment/pod-names.ts';
 import type { ReplacedNode } from './driver.ts';
 import {
@@ -59,10 +62,13 @@ export async function openLocalCluster(name: string, options: OpenLocalClusterOp
   const nodes = file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url }));
   const [asClient, asAdmin] = await Promise.all([loadClientOptions(dir, file, 'client'), loadClientOptions(dir, file, 'admin')]);
   const dial = asOperator(asClient.dial, asAdmin.token);
-  const client = new ClusterClient({ ...asClient, dial: withAdminFallback(dial, asAdmin.token) });
+  const clientDial = withAdminFallback(dial, asAdmin.token);
+  const client = new ClusterClient({ ...asClient, dial: clientDial });
+  const callAt = (url: string): Call =>
+    callOnce(clientDial, realClock, { url, token: asClient.token, clusterId: file.clusterId });
   const admin = new ClusterClient({ ...asAdmin, dial });
   const local = { dir, file, admin, faults: localFaults(dir, file, owner, storeNodeAccess(dir, admin)), owner, guard };
-  const driver = new NativeDriver({ start: { name, dir, nodes }, client, local, watch, ownsNodes });
+  const driver = new NativeDriver({ start: { name, dir, nodes }, client, callAt, local, watch, ownsNodes });
   // Reads which node processes run. Without this call, the first cluster status would not show it.
   await driver.poll();
   return driver;
@@ -192,6 +198,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   driver = new NativeDriver({
     start: { ...start, dir: null, operatorDir, ...defined({ deployment, expectedLife, limitedToken: first?.limitedToken }) },
     client,
+    callAt: (url) => callOnce(shared.dial, realClock, { url, token, ca, clusterId }),
     local: null,
     remote: {
       admin,

@@ -2,6 +2,7 @@
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isReadOnly } from '../../client/call.ts';
+import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver, WriteProtection } from './driver.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
@@ -42,12 +43,20 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
       assertWritable(gate);
       return run(...args);
     };
-  const kv = driver.kv.wrap(
-    (call) => async (method, params, options) => {
-      if (!isReadOnly(method)) assertWritable(gate);
-      return call(method, params, options);
-    },
-    { retryUnknown: gated((options) => driver.kv.retryUnknown(options)) },
-  );
-  return { ...driver, kv, gate, act: gated(driver.act) };
+  const protect = (kv: KvClient): KvClient =>
+    kv.wrap(
+      (call) => async (method, params, options) => {
+        if (!isReadOnly(method)) assertWritable(gate);
+        return call(method, params, options);
+      },
+      { retryUnknown: gated((options) => kv.retryUnknown(options)) },
+    );
+  const { kvAt } = driver;
+  return {
+    ...driver,
+    kv: protect(driver.kv),
+    ...(kvAt && { kvAt: (node) => protect(kvAt(node)) }),
+    gate,
+    act: gated(driver.act),
+  };
 }

@@ -12,7 +12,7 @@ import {
 } from './command.ts';
 import { getRequiredArgument, nodeScope } from './common-args.ts';
 import { commandResultFromError } from './failure.ts';
-import { flag, parseIntegerInRange } from './flag.ts';
+import { parseIntegerInRange } from './flag.ts';
 import type { PreparedCommand } from './gate.ts';
 import { parseSingleNodeId } from './node-set.ts';
 
@@ -52,21 +52,6 @@ function defineOnNode(name: 'timeout' | 'nominate', summary: string): CommandSpe
     node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
   }));
 }
-
-/** `runTypedLine` sends it as it was typed. */
-const AT_COMMAND = defineCommand({
-  ...VIRTUAL,
-  name: 'at',
-  summary: 'Send a key command to this node, once. The node does not forward it.',
-  params: [
-    NODE,
-    { name: 'command', kind: 'text', summary: 'a key command, such as put, get or del', required: true, rest: true },
-  ],
-  flags: { consistency: flag.choice('the consistency of a read', ['linearizable', 'lease', 'stale']) },
-  examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
-  effect: 'changes',
-  run: () => Promise.reject(new UsageError("at works only on the debugger's command line")),
-});
 
 export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   defineRequest(
@@ -151,14 +136,13 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
     },
     ({ values }) => ({ type: 'save', file: values.get('file') ?? null }),
   ),
-  AT_COMMAND,
 ];
 
 /** Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when time passes. */
 export async function runTypedLine(prepared: PreparedCommand, line: string, context: CommandContext): Promise<CommandResult> {
   const { driver, emit, readOnlyReason, signal } = context;
   const isRefused = readOnlyReason !== undefined && prepared.effect !== 'reads';
-  const isOnKeys = prepared.spec?.group === 'keys and values' || prepared.spec === AT_COMMAND;
+  const isOnKeys = prepared.spec?.group === 'keys and values';
   if (driver.debugger === undefined || !isOnKeys || isRefused) return prepared.run();
   try {
     return await driver.debugger.send(line.trim(), signal, (lines) => void emit?.({ lines, json: null, raw: '' }));

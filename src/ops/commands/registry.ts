@@ -15,6 +15,7 @@ import type { CommandSpec, CommandSurface } from './command.ts';
 import { CONSOLE_ONLY_COMMANDS } from './console-commands.ts';
 import { DEBUG_COMMANDS } from './debug-commands.ts';
 import { FAULT_COMMANDS } from './faults/fault-commands.ts';
+import { AT_COMMAND } from './keys/at-command.ts';
 import { EDIT_COMMAND } from './keys/edit-command.ts';
 import { KEY_HISTORY_COMMANDS } from './keys/history-commands.ts';
 import { KEY_VALUE_COMMAND_SPECS } from './keys/kv-commands.ts';
@@ -35,6 +36,7 @@ export const COMMAND_REGISTRY: readonly CommandSpec[] = [
   DOCTOR_COMMAND,
   CAN_STOP_COMMAND,
   EDIT_COMMAND,
+  AT_COMMAND,
   OUTPUT_FORMAT_COMMAND,
   ...CONSOLE_ONLY_COMMANDS,
   ...DEBUG_COMMANDS,

@@ -10,6 +10,7 @@ import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from 
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
+import { prepareCommandAt, splitTargetNode } from '../commands/keys/at-command.ts';
 import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
@@ -58,15 +59,16 @@ function prepareWords(
   surface: CommandSurface,
 ): PreparedCommand {
   const repeated = parseRepeatCount(words);
-  const typed = repeated?.rest ?? words;
+  const { node, typed } = splitTargetNode(repeated?.rest ?? words);
   const formatLine = lineFormatterOf(base);
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, formatLine), specs);
   const spec = findCommand(name.text, specs);
   refuseGuessedArgument(name, rest, formatLine);
   if (spec === null) throw unavailableError([name, ...rest], surface, base);
   const emit = createResultEmitter(base.emit, format);
-  const context = { ...base, ...(emit === undefined ? {} : { emit }) };
-  const once = prepareCommand(spec, parseCommandArguments(spec, rest), { ...context, commands: COMMAND_REGISTRY });
+  const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
+  const args = parseCommandArguments(spec, rest);
+  const once = node === null ? prepareCommand(spec, args, context) : prepareCommandAt(node, spec, args, context);
   if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
   const runAll = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
   return {
