@@ -4,6 +4,7 @@ import { KvClient } from '../../src/client/kv-client.ts';
 import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
 import { NO_PARTS } from '../../src/console/frame/parts.ts';
 import { Store } from '../../src/console/frame/store.ts';
+import { typingDueAt } from '../../src/console/frame/typing.ts';
 import type { Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
@@ -86,9 +87,21 @@ export class ConsoleSession {
 
   async pressApart(gapMs: number, names: readonly string[]): Promise<string> {
     for (const key of keys(...names)) {
-      this.#console.dispatch({ type: 'key', key, now: this.state.now + gapMs, wall: this.state.wall + gapMs });
+      const now = this.state.now + gapMs;
+      await this.#pauseUntil(now);
+      this.#console.dispatch({ type: 'key', key, now, wall: this.state.wall + now - this.state.now });
       await new Promise((resolve) => setImmediate(resolve));
     }
+    await this.#pauseUntil(Number.POSITIVE_INFINITY, true);
     return this.text;
+  }
+
+  /** Stands in for the console's timer for held letters. The pause after the last key takes no time. */
+  async #pauseUntil(end: number, isLast = false): Promise<void> {
+    for (let dueAt = typingDueAt(this.state); dueAt !== null && dueAt <= end; dueAt = typingDueAt(this.state)) {
+      const ms = isLast ? 0 : Math.max(0, dueAt - this.state.now);
+      this.#console.dispatch({ type: 'typing-pause', now: this.state.now + ms, wall: this.state.wall + ms });
+      await new Promise((resolve) => setImmediate(resolve));
+    }
   }
 }

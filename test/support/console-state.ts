@@ -5,6 +5,7 @@ import { plainText } from '../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../src/console/frame/frame.ts';
 import { createState } from '../../src/console/frame/registry.ts';
+import { typingDueAt } from '../../src/console/frame/typing.ts';
 import { update } from '../../src/console/frame/update.ts';
 import { PANES } from '../../src/console/panes/all.ts';
 import type { Effect, Message, Task } from '../../src/console/state/messages.ts';
@@ -47,12 +48,17 @@ export interface Played {
   readonly effects: readonly Effect[];
 }
 
-/** Presses keys one after the other, `gapMs` apart. */
+/** Presses keys one after the other, `gapMs` apart, and then pauses, so that held letters act. */
 export function press(start: State, names: readonly string[], gapMs = 300): Played {
   let state = start;
   const effects: Effect[] = [];
   for (const key of keys(...names)) {
     const step = update(state, { type: 'key', key, now: state.now + gapMs, wall: state.wall + gapMs });
+    state = step.state;
+    effects.push(...step.effects);
+  }
+  while (typingDueAt(state) !== null) {
+    const step = update(state, { type: 'typing-pause', now: state.now, wall: state.wall });
     state = step.state;
     effects.push(...step.effects);
   }

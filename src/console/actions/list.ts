@@ -6,6 +6,7 @@ import { keyName } from '../input/key-input.ts';
 import { keyFor } from '../input/keymap.ts';
 import { type Binding, type Hint, type List, viewOf } from '../state/pane.ts';
 import { closed, type OverlayState, type State, withOverlay } from '../state/state.ts';
+import { activeBindings } from './keys.ts';
 
 const MOVES = [
   { action: 'down', keys: ['j', 'down'], summary: 'Move down.', by: () => 1 },
@@ -27,6 +28,15 @@ export function moveByKey(state: State, list: List, name: string): State | null 
   const isChosen = (action: string): boolean => state.keymap.some((each) => each.action === action && each.keys.includes(name));
   const move = MOVES.find(({ action }) => isChosen(action)) ?? MOVES.find(({ keys }) => name.length > 1 && keys.includes(name));
   return move === undefined ? null : moveBy(list, move.by(pageOf(state, list)));
+}
+
+const MOVE_ACTIONS = [...MOVES.map(({ action }) => action), 'left', 'right', 'open-folder', 'close-folder'];
+
+/** Whether the key only moves the cursor in this view, or on the open page. */
+export function isMoveKey(state: State, key: LineEditorInputEvent): boolean {
+  const bindings = state.overlay === null ? activeBindings(state) : state.keymap;
+  const name = keyName(key) ?? '';
+  return MOVE_ACTIONS.includes(bindings.find(({ keys }) => keys.includes(name))?.action ?? '');
 }
 
 type ListOf = (state: State) => List | undefined;

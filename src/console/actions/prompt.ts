@@ -73,7 +73,7 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
 }
 
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
-const QUIT_WORDS: readonly string[] = ['q', 'quit', 'exit'];
+export const QUIT_WORDS: readonly string[] = ['q', 'quit', 'exit'];
 
 /** The commands of a pasted list that wait for the transcript entry `running`. */
 const commandList = slot<{ readonly waiting: readonly string[]; readonly running: number; readonly where: Origin }>({

@@ -3,18 +3,17 @@
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { askToQuit } from '../actions/commands.ts';
 import { bindingOfKey, copy, intercepted, perform } from '../actions/keys.ts';
-import { moveBy } from '../actions/list.ts';
+import { isMoveKey, moveBy } from '../actions/list.ts';
 import { sizeClass } from '../drawing/layout.ts';
 import { type ClickTarget, findClickTarget } from '../drawing/rows.ts';
 import { UTF8_GLYPHS } from '../drawing/theme.ts';
 import { keyName } from '../input/key-input.ts';
-import { keyFor } from '../input/keymap.ts';
-import { explainUnboundKey } from '../input/unbound-key.ts';
 import { emit } from '../state/messages.ts';
 import { type List, overlayOf, registry, show, viewOf } from '../state/pane.ts';
-import { closed, notify, type OverlayState, type State } from '../state/state.ts';
+import { closed, type OverlayState, type State } from '../state/state.ts';
 import { renderFrame } from './frame.ts';
 import { interrupt } from './general-keys.ts';
+import { endTypingPause, finishTyping, takeTypedKey } from './typing.ts';
 
 const WHEEL_ROWS = 3;
 
@@ -22,11 +21,22 @@ export function takeKey(before: State, key: LineEditorInputEvent): State {
   // An error stays on the status line until the next key.
   const state = before.flash?.severity === 'error' ? { ...before, flash: null } : before;
   const name = keyName(key);
+  if (name === 'focus-in' || name === 'focus-out') return state;
   if (name === 'ctrl-z') return emit(state, { type: 'suspend' });
-  if (sizeClass(state.size) === 'tiny') return tinyKey(state, key);
+  return sizeClass(state.size) === 'tiny' ? tinyKey(state, key) : takeTypedKey(state, key, routeKey);
+}
+
+export const takeTypingPause = (state: State): State => endTypingPause(state, routeKey);
+
+/** Null if the key has no function. */
+function routeKey(state: State, key: LineEditorInputEvent): State | null {
+  const name = keyName(key);
   if (name === 'ctrl-c') return interrupt(state);
   if (name === 'wheel-up' || name === 'wheel-down') return onWheel(state, name === 'wheel-up' ? -1 : 1);
-  if (state.overlay !== null) return overlayKey(state, state.overlay, key);
+  if (state.overlay !== null) {
+    const next = overlayKey(state, state.overlay, key);
+    return next === state && overlayOf(state)?.kind === 'page' && !isMoveKey(state, key) ? null : next;
+  }
   const typed = viewOf(state).onKey?.(state, key) ?? null;
   if (typed !== null) return typed;
   for (const dock of registry.get(state).docks) {
@@ -34,10 +44,7 @@ export function takeKey(before: State, key: LineEditorInputEvent): State {
     if (taken !== null) return taken;
   }
   const binding = bindingOfKey(state, name);
-  if (binding !== undefined) return perform(state, binding.action);
-  return name === 'focus-in' || name === 'focus-out'
-    ? state
-    : notify(state, explainUnboundKey(key, keyFor(state.keymap, 'help')));
+  return binding === undefined ? null : perform(state, binding.action);
 }
 
 function overlayKey(state: State, own: OverlayState, key: LineEditorInputEvent): State {
@@ -72,7 +79,8 @@ function onWheel(state: State, direction: 1 | -1): State {
 }
 
 /** A click selects what is drawn there. It never changes the cluster, and never leaves a prompt or a question. */
-export function takeClick(state: State, x: number, y: number): State {
+export function takeClick(before: State, x: number, y: number): State {
+  const state = finishTyping(before, routeKey);
   const target = findClickTarget(renderFrame(state, UTF8_GLYPHS).rows[y] ?? [], x);
   if (target === null || overlayOf(state)?.kind === 'prompt') return state;
   if (target.type === 'view') return perform(closed(state), `view-${target.view}`);

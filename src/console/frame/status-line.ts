@@ -4,7 +4,7 @@ import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-wi
 import { formatAge } from '../../base/text/duration.ts';
 import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
-import { dim, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
+import { dim, fitRow, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
@@ -14,6 +14,7 @@ import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
 import { firstFitting, solid } from '../widgets/box.ts';
 import { renderTortureLine } from '../widgets/torture.ts';
+import { heldLetters } from './typing.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
 
@@ -23,7 +24,12 @@ const BAND_CELLS = 45;
 /** `wall` is the present time, even if a past moment is shown. */
 export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): StatusLine {
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
-  return own ?? { row: truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis), x: null };
+  if (own) return own;
+  const held = heldLetters(state);
+  const letters: Row = held === '' ? [] : [span(` ${held} `, 'active')];
+  const room = width - rowWidth(letters);
+  const notice = truncateRow(noticeRow(state, room, glyphs, wall), room, glyphs.ellipsis);
+  return { row: held === '' ? notice : [...fitRow(notice, room, glyphs.ellipsis), ...letters], x: null };
 }
 
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {

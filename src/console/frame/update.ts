@@ -15,7 +15,7 @@ import { updateRate } from '../state/rate.ts';
 import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-trips.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
-import { takeClick, takeKey } from './input.ts';
+import { takeClick, takeKey, takeTypingPause } from './input.ts';
 import { applyDebugStatus } from './virtual-time.ts';
 
 const DATA_MESSAGES: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
@@ -37,6 +37,8 @@ function apply(state: State, message: Message): State {
       return reportOutcomes(state.live === null ? updateRate(state) : state);
     case 'key':
       return takeKey(state, message.key);
+    case 'typing-pause':
+      return takeTypingPause(state);
     case 'click':
       return takeClick(state, message.x, message.y);
     case 'trace':

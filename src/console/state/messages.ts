@@ -47,6 +47,8 @@ export type Message =
       readonly dropped: number;
     })
   | (Stamped & { readonly type: 'clock' })
+  /** No key has come until the time that frame/typing.ts waits for. */
+  | (Stamped & { readonly type: 'typing-pause' })
   | (Stamped & { readonly type: 'key'; readonly key: LineEditorInputEvent })
   | (Stamped & { readonly type: 'click'; readonly x: number; readonly y: number })
   | {

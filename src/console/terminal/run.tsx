@@ -20,6 +20,7 @@ import { renderParts } from '../frame/frame.ts';
 import { mapParts } from '../frame/parts.ts';
 import { createState } from '../frame/registry.ts';
 import { type Screen, Store } from '../frame/store.ts';
+import { typingDueAt } from '../frame/typing.ts';
 import { PANES } from '../panes/all.ts';
 import type { Timers } from '../state/pane.ts';
 import { RecordingNavigator } from '../state/recording-navigator.ts';
@@ -68,6 +69,7 @@ class Session {
   #background: Background = backgroundFromEnv(process.env);
   #drawCostMs = 0;
   #ended = false;
+  #cancelTypingPause: (() => void) | null = null;
   /** True while another program has the screen, until `#away` resolves. */
   #isAway = false;
   #away: Promise<void> = Promise.resolve();
@@ -262,7 +264,18 @@ class Session {
     const now = this.#timers.now();
     const wall = this.#timers.wall();
     this.#guarded(() => this.#store.dispatch(...keys.map((key) => ({ type: 'key', key, now, wall }) as const)));
+    this.#awaitTypingPause();
   };
+
+  #awaitTypingPause(): void {
+    this.#cancelTypingPause?.();
+    const dueAt = typingDueAt(this.#store.state);
+    if (dueAt === null || this.#ended) return;
+    this.#cancelTypingPause = this.#timers.after(Math.max(0, dueAt - this.#timers.now()), () => {
+      this.#guarded(() => this.#store.dispatch({ type: 'typing-pause', now: this.#timers.now(), wall: this.#timers.wall() }));
+      this.#awaitTypingPause();
+    });
+  }
 
   readonly #takeClick = (x: number, y: number): void =>
     this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#timers.now(), wall: this.#timers.wall() }));
@@ -377,6 +390,7 @@ class Session {
   #end(end: ConsoleExitResult): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#cancelTypingPause?.();
     this.#effects.cancel();
     for (const cleanup of this.#cleanups.reverse()) cleanup();
     // Waits until Ink has written the control sequences that restore the terminal, because they must come before any other
