@@ -2,15 +2,16 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import type { ClusterAction, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { injectedFaultId } from '../../ops/commands/command.ts';
+import { type CommandResult, injectedFaultId } from '../../ops/commands/command.ts';
 import { toLastFailure } from '../../ops/commands/failure.ts';
 import { predictActionConsequence } from '../../ops/explain/consequence.ts';
 import { keyFor } from '../input/keymap.ts';
+import { lastAnswer, shownAnswer, wrapAnswer } from '../state/answer.ts';
 import { describeDrafts } from '../state/drafts.ts';
 import { addOwnEvent } from '../state/events.ts';
 import { emit, type Message, type Origin, type Question } from '../state/messages.ts';
 import { overlayOf, show, viewOf } from '../state/pane.ts';
-import { closed, notify, refuseChange, type State, type TranscriptEntry } from '../state/state.ts';
+import { closed, notify, refuseChange, type Severity, type State, type TranscriptEntry } from '../state/state.ts';
 
 const MAX_ENTRIES = 300;
 const MAX_RUNNING_LINES = 500;
@@ -22,7 +23,8 @@ export const openCommandLine = (state: State, text: string): State => show(state
 
 /** A typed command is added to the history; a command that a key runs is not. */
 export function runLine(state: State, line: string, where: Origin): State {
-  const next = addEntry(where === 'key' ? state : emit(state, { type: 'remember', line }), line);
+  const listed = addEntry(where === 'key' ? state : emit(state, { type: 'remember', line }), line);
+  const next = where === 'key' ? listed : lastAnswer.reset({ ...listed, flash: null }, { id: where === 'command' ? state.nextId : null });
   return emit(next, { type: 'run-line', id: state.nextId, line, where, marked: state.marked, cursor: state.nodeCursor });
 }
 
@@ -102,7 +104,7 @@ export function finishCommand(state: State, message: Message & { type: 'finished
   return recordChange(shown, text, { severity, fault: injectedFaultId(result), time, action: message.action?.type });
 }
 
-/** A short result appears on the status line and a longer one in a panel, unless the command was typed in the shell. */
+/** A short result appears below the view or on the status line, and a longer one in a panel. The shell shows its own. */
 function showResult(state: State, message: Message & { type: 'finished' }): State {
   const { result, where, line } = message;
   const cut = result.lines.length > MAX_LINES;
@@ -114,22 +116,31 @@ function showResult(state: State, message: Message & { type: 'finished' }): Stat
   const soFar = shown.transcript.find(({ id }) => id === message.id)?.soFar ?? [];
   const all = [...soFar, ...lines];
   if (all.length === 0) return next;
-  const failure = result.exit === 3 ? 'warn' : 'error';
-  const severity = result.exit === 0 ? 'info' : failure;
-  const trailer = result.trailer === undefined ? '' : `   ${result.trailer}`;
-  const flash = `${lines.join('  ')}${trailer}`;
-  const fits = measureTextWidth(sanitizeUntrustedText(flash, state.size.columns)) <= state.size.columns - 2;
-  // Whether the result of a command needs a panel instead of the status line. After a successful key action or fault one line is
-  // enough: a panel would block the next key press and hide the effects, and the shell shows the whole result.
-  const isLong =
-    all.length > 2 || soFar.length > 0 || !(fits || ((where === 'key' || injectedFaultId(result) !== null) && result.exit === 0));
+  const isKept = shownAnswer(state)?.id === message.id;
+  const flash = `${lines.join('  ')}${result.trailer === undefined ? '' : `   ${result.trailer}`}`;
+  const { columns } = state.size;
+  const fits = isKept
+    ? wrapAnswer(lines, columns) !== null
+    : measureTextWidth(sanitizeUntrustedText(flash, columns)) <= columns - 2;
   // In virtual time a request fails while the user steps, and a panel would take the next keys.
   const isLate = state.debug !== null && result.exit !== 0 && result.exit !== 2;
-  if ((isLong || (prose && result.exit === 0)) && next.overlay === null && !isLate) {
+  if ((soFar.length > 0 || needsPanel(message, fits)) && next.overlay === null && !isLate) {
     const remark = result.trailer === undefined ? [] : ['', `(${result.trailer})`];
     return show(next, 'output', { title: line, lines: [...all, ...remark], prose });
   }
-  return notify(next, isLate ? `${line}: ${flash}` : flash, severity);
+  return isKept ? next : notify(next, isLate ? `${line}: ${flash}` : flash, severityOf(result));
+}
+
+/** After a successful key action or fault one line is enough: a panel would block the next key press and hide the effects. */
+function needsPanel({ result, where }: Message & { type: 'finished' }, fits: boolean): boolean {
+  if (result.lines.length > 2) return true;
+  if (result.exit !== 0) return !fits;
+  return result.prose === true || !(fits || where === 'key' || injectedFaultId(result) !== null);
+}
+
+function severityOf({ exit }: CommandResult): Severity {
+  if (exit === 0) return 'info';
+  return exit === 3 ? 'warn' : 'error';
 }
 
 export function recordChange(

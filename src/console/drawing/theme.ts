@@ -218,6 +218,10 @@ export interface Glyphs extends DividerGlyphs {
   readonly holds: string;
   readonly broken: string;
   readonly bars: readonly string[];
+  /** A line at the bottom, in the middle and at the top of a cell. */
+  readonly levels: readonly string[];
+  /** Before a command that the user has typed. */
+  readonly prompt: string;
   /** Whether the terminal can draw more than ASCII. */
   readonly isUnicode: boolean;
 }
@@ -254,6 +258,8 @@ export const UTF8_GLYPHS: Glyphs = {
   holds: '✓',
   broken: '✗',
   bars: [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
+  levels: ['▁', '─', '▔'],
+  prompt: '›',
   isUnicode: true,
 };
 
@@ -289,6 +295,8 @@ export const ASCII_GLYPHS: Glyphs = {
   holds: '+',
   broken: 'X',
   bars: [' ', '.', '.', ':', ':', '=', '=', '#', '#'],
+  levels: ['_', '-', '"'],
+  prompt: '>',
   isUnicode: false,
 };
 

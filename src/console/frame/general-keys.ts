@@ -6,6 +6,7 @@ import { askToQuit } from '../actions/commands.ts';
 import { bind, isPresent } from '../actions/keys.ts';
 import { returnToLive } from '../actions/travel.ts';
 import { keyFor } from '../input/keymap.ts';
+import { lastAnswer } from '../state/answer.ts';
 import { describeDrafts } from '../state/drafts.ts';
 import { emit } from '../state/messages.ts';
 import { type Binding, homeOf, overlayOf, show, tabOf, tabsOf, viewOf } from '../state/pane.ts';
@@ -37,13 +38,14 @@ function nextView(state: State, step: 1 | -1): State {
   return goTo(state, tabs.at((tabs.indexOf(tabOf(state)) + step) % tabs.length)?.id ?? state.view);
 }
 
-/** Esc undoes one thing: a filter, the selection, time travel, the notice, or the view. */
+/** Esc undoes one thing: a filter, the selection, time travel, the notice, the view, or the last answer. */
 function goBack(state: State): State {
   const filter = viewOf(state).filters?.findLast((each) => each.get(state) !== '');
   if (filter !== undefined) return filter.set(state, '');
   if (state.marked.length > 0) return { ...state, marked: [] };
   if (state.moment !== null && !state.replay) return returnToLive(state);
-  return state.flash === null ? goTo(state, homeOf(state)) : { ...state, flash: null };
+  if (state.flash !== null) return { ...state, flash: null };
+  return state.view === homeOf(state) ? lastAnswer.reset(state) : goTo(state, homeOf(state));
 }
 
 /** Ctrl-C does the first that applies: close the overlay, clear typed text, stop commands, ask for a second press to quit. */

@@ -1,6 +1,7 @@
 /** All panes. No other file imports one, so a new pane takes its folder and one line here. */
 
 import { register } from '../frame/registry.ts';
+import { answerDock } from './answer/answer.ts';
 import { checksView } from './checks/checks.ts';
 import { clientsView } from './clients/clients.ts';
 import { clusterView } from './cluster/cluster.ts';
@@ -59,7 +60,7 @@ export const PANES = register({
     valueEditor,
     keyAction,
   ],
-  docks: [narrationDock, lessonDock],
+  docks: [narrationDock, lessonDock, answerDock],
 });
 
 export const VIEWS = PANES.views.filter(({ parent }) => parent === undefined);

@@ -292,7 +292,7 @@ describe('commands', () => {
     expect(told.transcript.slice(0, -1)).toEqual(running.transcript.slice(0, -1));
   });
 
-  it('shows one line as a flash and more of them over the view', () => {
+  it('shows one line below the view and more of them over the view', () => {
     const running = press(healthy(), [':', 'get', 'space', 'a', 'enter']);
     const id = running.state.transcript.at(-1)?.id ?? 0;
     const short = send(running.state, {
@@ -303,7 +303,7 @@ describe('commands', () => {
       where: 'command',
       change: null,
     }).state;
-    expect(short.flash?.text).toBe('"1"');
+    expect(screenText(short)).toContain('› get a   "1"');
     const long = send(running.state, {
       type: 'finished',
       id,

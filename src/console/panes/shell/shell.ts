@@ -56,6 +56,7 @@ export const shellView: View = {
   title: 'Shell',
   key: '8',
   about: 'type commands; Esc leaves it',
+  isMain: true,
   keys: [LAST_VIEW],
   isLong: true,
   list,

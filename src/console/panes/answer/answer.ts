@@ -1,0 +1,48 @@
+/** Below every view but the shell: the last command of the command line, and its answer. */
+
+import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { injectedFaultId } from '../../../ops/commands/command.ts';
+import { dim, type Row, rowWidth, type Style, span, truncateRow } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { ANSWER_INDENT, lastAnswer, shownAnswer, wrapAnswer } from '../../state/answer.ts';
+import type { Message } from '../../state/messages.ts';
+import { type Dock, overlayOf, viewOf } from '../../state/pane.ts';
+import type { State } from '../../state/state.ts';
+
+export const answerDock: Dock = { render, hints: () => [], onKey: () => null, update };
+
+/** An answer goes when it would mislead: its fault has ended, or a lesson has turned the page. */
+function update(state: State, message: Message, before: State): State {
+  const { id, fault } = lastAnswer.get(state);
+  if (id === null) return state;
+  if (message.type === 'finished' && message.id === id) return lastAnswer.set(state, { fault: injectedFaultId(message.result) });
+  const hasFault = ({ live, status }: State): boolean => (live?.status ?? status).faults.some((each) => each.id === fault);
+  const isOver = (hasFault(before) && !hasFault(state)) || state.lesson?.shown.page !== before.lesson?.shown.page;
+  return isOver ? lastAnswer.reset(state) : state;
+}
+
+function render(state: State, glyphs: Glyphs): readonly Row[] {
+  const entry = shownAnswer(state);
+  if (entry === undefined || viewOf(state).shows?.(state) === 'output' || state.overlay?.type === 'output') return [];
+  const { columns } = state.size;
+  const command: Row = [span(` ${glyphs.prompt} `, 'key'), span(sanitizeUntrustedText(entry.line, columns), 'bold')];
+  if (entry.result === null) return [overlayOf(state)?.isModal ? command : [...command, dim('   running, Ctrl-C stops it')]];
+  const { lines, trailer, exit } = entry.result;
+  if (lines.length === 0) return [];
+  const failure: Style = exit === 3 ? 'warn' : 'bad';
+  const draw = (text: string): Row => [span(ANSWER_INDENT + text, exit === 0 ? 'plain' : failure)];
+  const wrapped = wrapAnswer(lines, columns);
+  if (wrapped === null) {
+    const rest: Row = [span(`  ${keyFor(state.keymap, 'view-shell')}`, 'key'), dim(' shows all ')];
+    const first = [...command, ...draw(sanitizeUntrustedText(lines[0] ?? '', columns))];
+    return [[...truncateRow(first, columns - rowWidth(rest), glyphs.ellipsis), ...rest]];
+  }
+  const remark: Row = trailer === '' ? [] : [dim(ANSWER_INDENT + sanitizeUntrustedText(trailer, columns))];
+  const rows = wrapped.map((text, i) => (i === wrapped.length - 1 ? [...draw(text), ...remark] : draw(text)));
+  const joined = [...command, ...rows.flat()];
+  if (rows.length === 1 && rowWidth(joined) < columns) return [joined];
+  // The answer of a fault repeats its command, and its effects need the room.
+  const isFault = lastAnswer.get(state).fault !== null && wrapped.length === 1;
+  return isFault ? [[...command.slice(0, 1), span(wrapped.join(''))]] : [command, ...rows];
+}

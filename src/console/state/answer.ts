@@ -1,0 +1,33 @@
+/** The last command of the command line. It stays below the view with its answer, and leaves the status line to the cluster. */
+
+import { measureTextWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { slot } from './slot.ts';
+import type { State, TranscriptEntry } from './state.ts';
+
+/** `id` is that of an entry of the transcript, and `fault` the fault that the command has injected. */
+export const lastAnswer = slot<{ readonly id: number | null; readonly fault: number | null }>({ id: null, fault: null });
+
+/** The rows for an answer below its command. A longer one opens a page. */
+export const ANSWER_ROWS = 2;
+export const ANSWER_INDENT = '   ';
+/** A lower terminal needs all of its rows for the view. */
+const MIN_SCREEN_ROWS = 20;
+
+/** The debugger lists commands and their answers among its messages, where a step back takes them away. */
+export const keepsAnswers = ({ debug, size }: State): boolean => debug === null && size.rows >= MIN_SCREEN_ROWS;
+
+export function shownAnswer(state: State): TranscriptEntry | undefined {
+  const { id } = lastAnswer.get(state);
+  return id === null || !keepsAnswers(state) ? undefined : state.transcript.findLast((entry) => entry.id === id);
+}
+
+/** The lines of an answer as one text. Null if it does not fit into `ANSWER_ROWS`, or wrapping would change it. */
+export function wrapAnswer(lines: readonly string[], columns: number): readonly string[] | null {
+  if (lines.length > ANSWER_ROWS) return null;
+  const room = columns - ANSWER_INDENT.length - 1;
+  const texts = lines.map((line, i) => sanitizeUntrustedText(i === 0 ? line : line.trimStart(), columns * (ANSWER_ROWS + 1)));
+  if (texts.every((text) => measureTextWidth(text) <= room)) return texts;
+  const whole = texts.join(/[.!?]$/.test(texts[0] ?? '') ? ' ' : '; ');
+  const rows = wrapTextByWord(whole, room, '');
+  return rows.length <= ANSWER_ROWS && rows.join(' ') === whole ? rows : null;
+}

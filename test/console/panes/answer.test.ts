@@ -1,0 +1,62 @@
+/** The last command and its answer, and `at`, on simulated nodes. */
+
+import { expect, it } from 'vitest';
+import { SimulatedConsole } from '../../support/simulated-console.ts';
+
+async function open(): Promise<SimulatedConsole> {
+  const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
+  for (const line of ['transfer n1', 'put color red']) {
+    await cluster.type(line);
+    await cluster.pass(500);
+  }
+  return cluster;
+}
+
+/** The screen with its rows joined, since an answer may be wrapped. */
+async function ask(cluster: SimulatedConsole, line: string, waitMs = 200): Promise<string> {
+  await cluster.type(line);
+  return (await cluster.pass(waitMs)).replaceAll(/\s+/g, ' ');
+}
+
+it('keeps an answer beside the problems of the cluster, until Esc or the end of its fault', async () => {
+  const cluster = await open();
+  expect(await ask(cluster, 'get color', 4_500)).toMatch(/8 Shell.* › get color "red" .* All nodes follow n1/);
+  await cluster.env.run(
+    cluster.driver.act({
+      type: 'isolate',
+      nodes: cluster.driver
+        .status()
+        .nodes.slice(4)
+        .map(({ id }) => id),
+      forMs: null,
+    }),
+  );
+  expect(await cluster.pass(1_500)).toMatch(/› get color +"red".*\n n5 is cut off/);
+  expect(await cluster.press('escape')).not.toContain('›');
+  expect(await ask(cluster, 'kill n2')).toContain('› kill n2');
+  await cluster.press('u');
+  expect(await cluster.pass(1_000)).not.toContain('›');
+});
+
+it('asks one side of a partition, and explains its answers', async () => {
+  const cluster = await open();
+  expect(await ask(cluster, 'at n2 put color pink')).toContain('Refused: n2 is not the leader. Nothing was written. write at n1');
+  expect(await ask(cluster, 'at n2 get color --consistency stale')).toContain('"red" n2 is up to date');
+  await ask(cluster, 'partition n1,n2 / n3,n4,n5', 100);
+  expect(await ask(cluster, 'at n1 put color grey --deadline 2s', 2_500)).toContain(
+    '(unknown) n1 reaches 2 of 5 nodes, and a write needs 3. The write may still be committed',
+  );
+  await ask(cluster, 'put color blue', 1_000);
+  expect(await ask(cluster, 'at n2 put color green')).toContain(
+    'Refused: n2 reaches 2 of 5 nodes, and a write needs 3. Nothing was written.',
+  );
+  expect(await ask(cluster, 'at n2 get color')).toMatch(/this read needs 3\. --consistency stale reads/);
+  expect(await ask(cluster, 'at n2 get color --consistency stale')).toMatch(/"red" stale: n2 is \d entries behind/);
+  expect(await ask(cluster, 'at n2 kill n1')).toContain('kill cannot be sent to one node');
+  await cluster.press('W');
+  expect(await ask(cluster, 'at n3 put color green')).toContain('Read-only');
+  expect(await ask(cluster, 'at n3 get color --consistency stale')).toContain('"blue"');
+  await expect(
+    cluster.session.driver.kvAt?.(cluster.driver.status().leader ?? expect.fail('no leader')).put('a', 'b'),
+  ).rejects.toThrow('Read-only');
+});
