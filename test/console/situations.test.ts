@@ -34,11 +34,13 @@ function firstAnnouncement({ driver }: SimulatedConsole): string {
 }
 
 async function expectSummary(cluster: SimulatedConsole, shown: readonly RegExp[], spoken: RegExp): Promise<void> {
+  // The keys that differ between the nodes take the place of the user's equal ones.
+  const keys = /stale/.test(cluster.session.text) ? [/k1 +#\d+ +\S #\d+/] : [/own\/a/, /own\/b/];
   const { session } = cluster;
   const totals = { acknowledged: 1_200, refused: 100, unknown: 10 };
   await session.send({ type: 'traffic', report: { ...NO_TRAFFIC, isRunning: true, totals } });
   const screens = [session.text, renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n')];
-  for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, /own\/a/, /own\/b/])
+  for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, ...keys])
     for (const text of screens) expect(text).toMatch(fact);
   expect(firstAnnouncement(cluster)).toMatch(spoken);
   // A long key in a block of the log loses its prefix.

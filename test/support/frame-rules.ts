@@ -13,6 +13,7 @@ import type { ClusterEvent } from '../../src/ops/cluster/driver.ts';
 import { computeConnectivity, maxVotersReachableByLeader } from '../../src/ops/explain/connectivity.ts';
 import { isReporting } from '../../src/ops/explain/diagnosis/reports.ts';
 import { doesClusterReportLogEntries, findLeaderNode, followsLeader } from '../../src/ops/explain/log-cells.ts';
+import type { KeyValue } from '../../src/store/kv/commands.ts';
 import { screenText } from './console-state.ts';
 
 export const findFalseClaims = (state: State): readonly string[] => [
@@ -124,4 +125,38 @@ export function findFalseEvents(events: readonly ClusterEvent[]): readonly strin
     const isFalse = known !== raft.leader || (votes !== undefined && Number(votes) < majority(Number(voters)));
     return isFalse ? `${node} ${text}` : [];
   });
+}
+
+/** Holds the Keys panel of the first view against the keys of every node. The cluster must have been quiet for a moment. */
+export function findFalseKeyClaims(state: State, stores: ReadonlyMap<string, readonly KeyValue[]>): readonly string[] {
+  const lines = screenText(state).split('\n');
+  const [title = '', ...below] = lines
+    .slice(lines.findIndex((line) => line.includes('─ KEYS')))
+    .map((line) => line.split(/││|┬┬|╮╭/)[0] ?? '');
+  const newest = (stores.get(state.status.leader ?? '') ?? []).toSorted((a, b) => b.modRevision - a.modRevision);
+  const find = (kvs: readonly KeyValue[], name: string): KeyValue | undefined => kvs.find(({ key }) => key === name);
+  const rows = below.flatMap((line) => {
+    const [, name = '', value, other] = /^│[ ◆](\S+) +(\S+)(?: +╳ (\(not there\)|\S+))?/.exec(line) ?? [];
+    const kv = find(newest, name);
+    return kv === undefined ? [] : { kv, value, other };
+  });
+  const behind = [...stores.values()].find((kvs) => kvs.every(({ modRevision }) => modRevision < (newest[0]?.modRevision ?? 0)));
+  const differs = (kv: KeyValue): boolean => behind !== undefined && find(behind, kv.key)?.modRevision !== kv.modRevision;
+  const isNewest = rows.every(({ kv }, i) => kv.modRevision === newest[i]?.modRevision);
+  const oldestShown = Math.min(...rows.map(({ kv }) => kv.modRevision));
+  const skipsKeys = newest.filter(({ modRevision }) => modRevision > oldestShown).length >= rows.length;
+  const claims = {
+    'the panel lists no key': rows.length === 0,
+    'a value is not that of the store': rows.some(({ kv, value }) => value !== kv.value),
+    'a value is not that of the stale node': rows.some(
+      ({ kv, other }) => other !== undefined && other !== (find(behind ?? newest, kv.key)?.value ?? '(not there)'),
+    ),
+    'the keys under "newest first" are not the newest': title.includes('newest first') && !isNewest,
+    'newer keys are left out, but the panel is not called a sample': skipsKeys && ![title, ...below].join().includes('a sample'),
+    'a node is behind, but is not called stale': behind !== undefined && !`${title}${below[0]}`.includes('stale'),
+    'no node is behind, but one is called stale': behind === undefined && `${title}${below[0]}`.includes('stale'),
+    'an equal row stands before one that differs': rows.some(({ kv }, i) => differs(kv) && !differs(rows[i - 1]?.kv ?? kv)),
+    'a node is behind, but no row differs': behind !== undefined && !rows.some(({ kv }) => differs(kv)),
+  };
+  return Object.entries(claims).flatMap(([claim, isFalse]) => (isFalse ? claim : []));
 }

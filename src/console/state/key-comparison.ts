@@ -4,8 +4,25 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { findLeaderNode, lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { groupNodes } from './node-groups.ts';
-import { loadRecentKeys, pauseMsFor, RETRY_MS, type RecentKeysPage, type RecentKeysRequest } from './read-recent-keys.ts';
-import { type ClusterMoment, findStaleNodes, isSameNode, type NodeKeys, readNodeKeys, type StaleNode } from './stale-keys.ts';
+import {
+  listKeysChangedAfter,
+  loadRecentKeys,
+  pauseMsFor,
+  REPLAYED_REVISIONS,
+  RETRY_MS,
+  type RecentKeysPage,
+  type RecentKeysRequest,
+} from './read-recent-keys.ts';
+import {
+  type ClusterMoment,
+  findStaleNodes,
+  isSameNode,
+  type NodeKeys,
+  readNodeKeys,
+  SMALL_STORE_KEYS,
+  type StaleNode,
+  valueOn,
+} from './stale-keys.ts';
 import { isTrafficKey } from './traffic-generator.ts';
 
 /** The nodes to read, as their statuses describe them. */
@@ -61,18 +78,49 @@ export async function compareKeys(
   request: RecentKeysRequest & Pick<KeySource, 'stale'>,
   known: readonly NodeKeys[],
 ): Promise<KeyComparison> {
-  const page = { ...(await loadRecentKeys(kv, request)), copies: [] };
+  const missed = await Promise.all(request.stale.map((node) => findMissedKeys(kv, request, node, known)));
+  const pinned = [...(request.pinned ?? []), ...missed.flatMap((keys) => keys ?? [])];
+  const page = { ...(await loadRecentKeys(kv, { ...request, pinned })), copies: [] };
   if (page.problem !== null || request.stale.length === 0) return page;
-  const listed = listKeys(page, request.pinned).slice(0, MAX_COMPARED_KEYS);
+  const unread = request.stale.map((node): NodeKeys => ({ node, values: new Map(), isComplete: false, problem: null }));
+  const listed = listKeys({ ...page, copies: unread }, pinned).slice(0, MAX_COMPARED_KEYS);
   const keys = [...listed.map(({ key }) => key), ...page.deleted];
-  const copies = await Promise.all(request.stale.map((node) => readNodeKeys(kv, node, keys, known)));
+  const copies = await Promise.all(
+    request.stale.map(async (node, i) => ({ ...(await readNodeKeys(kv, node, keys, known)), missed: missed[i] })),
+  );
   const cached = new Set(known.flatMap(({ values }) => [...values.values()]));
   const read = copies.flatMap(({ values }) => [...values.values()]).filter((value) => !cached.has(value));
   const retryMs = isIncomplete({ ...page, copies }) ? RETRY_MS : 0;
   return { ...page, copies, pauseMs: read.reduce((sum, value) => sum + pauseMsFor(value), page.pauseMs + retryMs) };
 }
 
-/** Pinned keys come first, then the user's other keys. Those of the traffic are sorted by name, so that they stay in place. */
+/** The newest changes may all be to a few busy keys, so the first changes that a node has missed are read too, and only once. */
+async function findMissedKeys(
+  kv: KvClient,
+  { node: source, revision, keys }: RecentKeysRequest,
+  node: StaleNode,
+  known: readonly NodeKeys[],
+): Promise<readonly string[] | undefined> {
+  const isSmall = keys !== null && keys <= SMALL_STORE_KEYS;
+  if (isSmall || (revision ?? 0) - node.storeRevision <= REPLAYED_REVISIONS) return undefined;
+  return known.find((each) => isSameNode(node, each.node))?.missed ?? listKeysChangedAfter(kv, source, node.storeRevision);
+}
+
+/** 0: a stale node has another value. 1: it has another revision of the key. 2: no difference is known. */
+export function rankDifference({ key, kv }: ListedKey, copies: readonly NodeKeys[]): number {
+  const ranks = copies.map((copy) => {
+    const own = valueOn(copy, key);
+    if (own === undefined) return kv === null || kv.modRevision > copy.node.storeRevision ? 1 : 2;
+    if (own?.value !== kv?.value) return 0;
+    return own?.modRevision === kv?.modRevision ? 2 : 1;
+  });
+  return Math.min(2, ...ranks);
+}
+
+/**
+ * Keys that differ between the nodes come first. Otherwise pinned keys come before the user's other keys, and those of the traffic
+ * are last. They are sorted by name, so that they stay in place.
+ */
 export function listKeys({ rows, deleted, count, copies }: KeyComparison, pinned: readonly string[] = []): readonly ListedKey[] {
   const isDeleted = (key: string): boolean =>
     count === rows.length ? rows.every((row) => row.key !== key) : deleted.includes(key);
@@ -90,5 +138,6 @@ export function listKeys({ rows, deleted, count, copies }: KeyComparison, pinned
     if (pinned.includes(key)) return 'first';
     return isTrafficKey(key) ? 'traffic' : 'own';
   });
-  return [...first, ...own, ...traffic.sort((a, b) => (a.key < b.key ? -1 : 1))];
+  const listed = [...first, ...own, ...traffic.sort((a, b) => (a.key < b.key ? -1 : 1))];
+  return copies.length === 0 ? listed : listed.sort((a, b) => rankDifference(a, copies) - rankDifference(b, copies));
 }

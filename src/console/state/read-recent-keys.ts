@@ -20,9 +20,15 @@ export interface RecentKeysPage {
   readonly count: number | null;
   /** The newest changes are compacted, so the rows are chosen from the first keys of the store. */
   readonly isSample: boolean;
+  /** The rows from this revision on are the newest of the store. Older rows are a sample of the rest. */
+  readonly sampleBelow: number;
   readonly problem: string | null;
   /** Minimum time until the next load. */
   readonly pauseMs: number;
+}
+
+interface KnownKeys extends Pick<RecentKeysPage, 'rows'>, Partial<Pick<RecentKeysPage, 'deleted' | 'sampleBelow'>> {
+  readonly revision: number;
 }
 
 export interface RecentKeysRequest {
@@ -32,14 +38,14 @@ export interface RecentKeysRequest {
   /** Number of keys in the store; null if unknown. */
   readonly keys: number | null;
   readonly isPast: boolean;
-  readonly known: { readonly revision: number; readonly rows: readonly KeyValue[]; readonly deleted?: readonly string[] } | null;
+  readonly known: KnownKeys | null;
   /** Keys to include however many others have changed since. */
   readonly pinned?: readonly string[];
 }
 
 export const RETRY_MS = 1_000;
 const ANY_KEY = 'revision';
-const REPLAYED_REVISIONS = 64;
+export const REPLAYED_REVISIONS = 64;
 /** If fewer keys have changed lately, older ones fill the list. */
 const MIN_ROWS = 24;
 const MAX_SINGLE_READS = 8;
@@ -52,6 +58,11 @@ export const pauseMsFor = (kv: KeyValue | null): number => (UNITS_PER_CHANGE + (
 /** Null for a deleted key. */
 type Values = Map<string, KeyValue | null>;
 
+interface Replay {
+  readonly values: Values;
+  readonly sampleBelow: number;
+}
+
 const byKey = (rows: readonly KeyValue[]): Values => new Map(rows.map((row) => [row.key, row]));
 
 /** Never rejects. */
@@ -62,8 +73,8 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
   const reader = isPast ? atRevision(kv, revision ?? 0) : kv;
   let count: number | null = null;
   let pauseMs = 0;
-  const page = (values: Values, isSample = false): RecentKeysPage => ({
-    ...listNewest(values, pinned),
+  const page = (values: Values, sampleBelow = 0, isSample = false): RecentKeysPage => ({
+    ...listNewest({ values, sampleBelow }, pinned),
     revision,
     count,
     isSample,
@@ -85,7 +96,7 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
     if (!isPast) revision = first?.revision ?? revision;
     if (first?.more === false) return page(byKey(first.kvs));
     revision ??= (await kv.get(ANY_KEY, options)).revision;
-    const values = await replayChanges(kv, { ...request, revision }, weigh);
+    const { values, sampleBelow } = await replayChanges(kv, { ...request, revision }, weigh);
     const live = [...values.values()].filter((row) => row !== null).length;
     // A few busy keys can take all replayed revisions. The keys that were listed before them are then read again.
     const earlier = live < MIN_ROWS ? (known?.rows ?? []).map(({ key }) => key) : [];
@@ -98,19 +109,23 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
     await Promise.all(missing.slice(0, MAX_SINGLE_READS).map(readAgain));
     // etcd counts all its keys for a range, so a polled member is not asked for them again and again.
     const isRangeCostly = request.revision === null && known !== null && live > 0;
-    if (live >= MIN_ROWS || isRangeCostly) return page(values);
+    if (live >= MIN_ROWS || isRangeCostly) return page(values, sampleBelow);
     const { kvs, more } = first ?? (await readFirstKeys());
-    return page(new Map([...values, ...byKey(kvs)]), more && live === 0);
+    return page(new Map([...values, ...byKey(kvs)]), more ? sampleBelow : 0, more && live === 0);
   } catch (error) {
     return { ...page(new Map()), problem: describeReadError(error), pauseMs: RETRY_MS };
   }
 }
 
-function listNewest(values: Values, pinned: readonly string[]): Pick<RecentKeysPage, 'rows' | 'deleted'> {
+function listNewest(
+  { values, sampleBelow }: Replay,
+  pinned: readonly string[],
+): Pick<RecentKeysPage, 'rows' | 'deleted' | 'sampleBelow'> {
   const rows = [...values.values()].filter((row) => row !== null).sort((a, b) => b.modRevision - a.modRevision);
   return {
     rows: rows.filter(({ key }, i) => i < SMALL_STORE_KEYS || pinned.includes(key)),
     deleted: [...values.keys()].filter((key) => values.get(key) === null).slice(-MAX_SINGLE_READS),
+    sampleBelow: Math.max(sampleBelow, rows[SMALL_STORE_KEYS]?.modRevision ?? 0),
   };
 }
 
@@ -119,12 +134,14 @@ async function replayChanges(
   { node, revision, known }: Pick<RecentKeysRequest, 'node' | 'known'> & { readonly revision: number },
   onChange: (kv: KeyValue | null) => void,
   oldest = Math.max(1, revision - REPLAYED_REVISIONS + 1),
-): Promise<Values> {
+): Promise<Replay> {
+  const nothing: Replay = { values: new Map(), sampleBelow: revision };
   // Earlier rows are kept only if no revision is skipped, since their keys may have changed in it.
   const base = known !== null && known.revision <= revision && known.revision + 1 >= oldest ? known : null;
   const rows = byKey(base?.rows ?? []);
   for (const key of base?.deleted ?? []) rows.set(key, null);
-  if (base?.revision === revision) return rows;
+  const replay = { values: rows, sampleBelow: base === null ? oldest - 1 : (base.sampleBelow ?? 0) };
+  if (base?.revision === revision) return replay;
   const done = new AbortController();
   const signal = AbortSignal.any([done.signal, AbortSignal.timeout(READ_DEADLINE_MS)]);
   const query = { prefix: '', fromRevision: base === null ? oldest : base.revision + 1 };
@@ -140,13 +157,20 @@ async function replayChanges(
     }
   } catch (error) {
     // The cluster has no watches, as in virtual time.
-    if (error instanceof ClusterError) return new Map();
+    if (error instanceof ClusterError) return nothing;
     // A limited token may not watch all keys.
-    if (error instanceof RpcError && error.kind === 'FORBIDDEN') return new Map();
+    if (error instanceof RpcError && error.kind === 'FORBIDDEN') return nothing;
     if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
     const next = Math.max(query.fromRevision, error.data.compactedBelow ?? revision) + 1;
-    return next > revision ? new Map() : replayChanges(kv, { node, revision, known: null }, onChange, next);
+    return next > revision ? nothing : replayChanges(kv, { node, revision, known: null }, onChange, next);
   }
   // A watch that has reported nothing in time leaves the earlier rows outdated.
-  return seen === 0 ? new Map() : rows;
+  return seen === 0 ? nothing : replay;
+}
+
+/** Some keys that changed in the first revisions after `revision`, which must all exist. Never rejects. */
+export async function listKeysChangedAfter(kv: KvClient, node: NodeId, revision: number): Promise<readonly string[]> {
+  const request = { node, revision: revision + REPLAYED_REVISIONS, known: null };
+  const replay = await replayChanges(kv, request, () => {}).catch(() => null);
+  return [...(replay?.values.keys() ?? [])].filter((key) => !isTrafficKey(key)).slice(0, MAX_SINGLE_READS / 2);
 }

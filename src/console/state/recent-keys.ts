@@ -22,6 +22,7 @@ export const recentKeys = slot<RecentKeys>({
   copies: [],
   count: null,
   isSample: false,
+  sampleBelow: 0,
   isPast: false,
   problem: null,
   pauseMs: 0,
@@ -69,10 +70,11 @@ function readDueInMs(state: State): number | null {
 export function requestRecentKeys(state: State): State {
   const source = readDueInMs(state) === 0 ? findKeySource(state) : null;
   if (source === null) return state;
-  const { revision, rows, deleted, copies, problem, isSample, isPast: wasPast } = recentKeys.get(state);
+  const { revision, rows, deleted, copies, problem, isSample, sampleBelow, isPast: wasPast } = recentKeys.get(state);
   const isPast = state.moment !== null;
   // Keys that were read singly in the present may be newer than their list.
-  const known = problem === null && revision !== null && !isSample && isPast === wasPast ? { revision, rows, deleted } : null;
+  const known =
+    problem === null && revision !== null && !isSample && isPast === wasPast ? { revision, rows, deleted, sampleBelow } : null;
   return load(recentKeys.set(state, { source }), recentKeys, {
     name: 'recent-keys',
     isBackground: true,

@@ -13,6 +13,8 @@ export interface StaleNode extends QueriedNode {
   readonly isSilent: boolean;
   /** The node's keys stay the same while this does. */
   readonly appliedIndex: number;
+  /** The revision of its keys, as it has reported last. */
+  readonly storeRevision: number;
   readonly keys: number;
 }
 
@@ -24,6 +26,8 @@ export interface NodeKeys {
   readonly isComplete: boolean;
   /** Why the node's values are unknown. */
   readonly problem: string | null;
+  /** For a node that is far behind: some of the first keys whose change it has missed. */
+  readonly missed?: readonly string[] | undefined;
 }
 
 export type ClusterMoment = Pick<State, 'status' | 'metrics' | 'moment' | 'now' | 'wall'>;
@@ -50,6 +54,7 @@ export function findStaleNodes(state: ClusterMoment, source: ObservedNode): read
       state: node.state,
       isSilent: node.state === 'up' && !isReporting(node),
       appliedIndex: node.status?.appliedIndex ?? 0,
+      storeRevision: node.status?.revision ?? 0,
       keys: node.status?.keys ?? 0,
       ...(moment !== null && { revision: pastRevision(node) }),
     }));
@@ -105,6 +110,8 @@ async function readSmallStore(kv: KvClient, { id, state, revision, keys }: Stale
 /** Nodes that gave the same answers. */
 export interface KeySide extends Omit<NodeKeys, 'node'> {
   readonly nodes: readonly NodeId[];
+  /** The newest revision among the nodes. */
+  readonly revision: number;
 }
 
 /** Undefined if the value is unknown. */
@@ -113,7 +120,8 @@ export const valueOn = ({ values, isComplete }: Omit<NodeKeys, 'node'>, key: str
 
 export function groupByAnswers(copies: readonly NodeKeys[], keys: readonly string[]): readonly KeySide[] {
   const groups = Map.groupBy(copies, (copy) => copy.problem ?? keys.map((key) => valueOn(copy, key)?.modRevision).join());
-  return [...groups.values()].flatMap((group) =>
-    group[0] === undefined ? [] : { ...group[0], nodes: group.map(({ node }) => node.id) },
-  );
+  return [...groups.values()].flatMap((group) => {
+    const revision = Math.max(...group.map(({ node }) => node.storeRevision));
+    return group[0] === undefined ? [] : { ...group[0], nodes: group.map(({ node }) => node.id), revision };
+  });
 }

@@ -8,11 +8,18 @@ import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { summarizeValue } from '../drawing/json-rows.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
-import { clickable, dim, fitRow, type Row, rowWidth, type Span, span, textRow } from '../drawing/rows.ts';
+import { clickable, dim, fitRow, plainText, type Row, rowWidth, type Span, span, textRow } from '../drawing/rows.ts';
 import { column, rightColumn, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
-import { findKeySource, type KeySource, type ListedKey, listKeys, MAX_COMPARED_KEYS } from '../state/key-comparison.ts';
+import {
+  findKeySource,
+  type KeySource,
+  type ListedKey,
+  listKeys,
+  MAX_COMPARED_KEYS,
+  rankDifference,
+} from '../state/key-comparison.ts';
 import { groupNodes } from '../state/node-groups.ts';
 import { markedKeys, recentKeys } from '../state/recent-keys.ts';
 import { groupByAnswers, type KeySide, valueOn } from '../state/stale-keys.ts';
@@ -25,12 +32,16 @@ export interface KeysPanel {
   readonly source: KeySource | null;
   readonly keys: readonly ListedKey[];
   readonly sides: readonly KeySide[];
+  /** Newer keys than some of `keys` may be missing. */
+  readonly isSample: boolean;
+  readonly hasDifferences: boolean;
 }
 
 /** In a lower panel, the names of the nodes stand in the top line. */
 const HEADING_FROM_ROWS = 7;
 const MAX_WALLED_GROUPS = 3;
 const NAME_CELLS = 12;
+const SAMPLE = 'a sample';
 const VALUE_CELLS = 11;
 const LABEL_CELLS = 18;
 const DIVIDER_CELLS = 3;
@@ -50,15 +61,22 @@ export function planKeysPanel(state: State, height: number): KeysPanel {
   const groups = groupNodes(state.status);
   const walled = groups.map(({ nodes }) => copies.filter(({ node }) => nodes.some(({ id }) => id === node.id)));
   const sides = (groups.length > MAX_WALLED_GROUPS ? [copies] : walled).flatMap((each) => groupByAnswers(each, names));
-  return { source, keys, sides: keys.length === 0 ? [] : sides };
+  const isSample = state.lesson === null && keys.some(({ kv }) => kv !== null && kv.modRevision < recent.sampleBelow);
+  const hasDifferences = keys.some((key) => rankDifference(key, copies) < 2);
+  return { source, keys, sides: keys.length === 0 ? [] : sides, isSample, hasDifferences };
 }
 
 /** The width from which all columns fit. */
 export const measureKeysPanel = ({ sides }: KeysPanel): number =>
   2 + NAME_CELLS + VALUE_CELLS + sides.length * (DIVIDER_CELLS + VALUE_CELLS);
 
-export const drawKeysPanel = (state: State, panel: KeysPanel, { width, height }: Area, glyphs: Glyphs): readonly Row[] =>
-  framePanel(drawContent(state, panel, { width: width - 2, height }, glyphs), width, height, glyphs);
+export function drawKeysPanel(state: State, panel: KeysPanel, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const rows = framePanel(drawContent(state, panel, { width: width - 2, height }, glyphs), width, height, glyphs);
+  if (!panel.isSample || panel.sides.length === 0 || height >= HEADING_FROM_ROWS) return rows;
+  // The names of the nodes take the top line, so the remark stands in the bottom one.
+  const line = plainText(rows.at(-1) ?? []);
+  return rows.with(-1, [dim(`${line.slice(0, 2)} ${SAMPLE} ${line.slice(SAMPLE.length + 4)}`)]);
+}
 
 /** The keys of a lesson across the whole width. The panel is as low as they allow, and is left out if it would hide one. */
 export function drawLessonKeys(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
@@ -70,7 +88,7 @@ export function drawLessonKeys(state: State, { width, height }: Area, glyphs: Gl
 
 function drawContent(state: State, panel: KeysPanel, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const recent = recentKeys.get(state);
-  const { problem, isSample, loadedAt } = recent;
+  const { problem, loadedAt } = recent;
   const { source, keys, sides } = panel;
   const count = source?.revision === null ? (recent.count ?? source.keys) : source?.keys;
   const name = count == null || state.lesson !== null ? 'KEYS' : `KEYS ${formatWithCommas(count)}`;
@@ -86,15 +104,23 @@ function drawContent(state: State, panel: KeysPanel, { width, height }: Area, gl
       ? [title(), textRow(' The store is empty.', 'dim')]
       : [title('empty; try these'), ...suggestions];
   }
-  const order = state.lesson === null && !keys.some(({ key }) => isTrafficKey(key)) ? 'newest first' : '';
-  const top =
-    problem !== null || count === undefined ? title('may be outdated', 'warn') : title(isSample ? 'some of them' : order);
+  const top = problem !== null || count === undefined ? title('may be outdated', 'warn') : title(describeOrder(state, panel));
   const linked = (rows: readonly Row[]): readonly Row[] =>
     rows.map((row, i) => clickable(row, { type: 'key', key: keys[i]?.key ?? '' }));
   if (sides.length === 0) return [top, ...linked(drawList(state, keys, width, glyphs))];
   const hasHeading = height >= HEADING_FROM_ROWS;
   const [heading = [], ...rows] = drawSides(state, panel, width, !hasHeading, glyphs);
   return [...(hasHeading ? [top] : []), heading, ...linked(rows)];
+}
+
+function describeOrder({ lesson }: State, { keys, isSample, hasDifferences }: KeysPanel): string {
+  if (lesson !== null) return '';
+  if (isSample) return SAMPLE;
+  if (hasDifferences) return 'differences first';
+  // A key that the user has just changed stands before newer ones, and so do the user's keys before those of the traffic.
+  const revisions = keys.map(({ kv }) => kv?.modRevision ?? 0);
+  const isSorted = revisions.every((revision, i) => revision <= (revisions[i - 1] ?? revision));
+  return isSorted && !keys.some(({ key }) => isTrafficKey(key)) ? 'newest first' : '';
 }
 
 function suggestKeys(state: State): readonly Row[] {
@@ -174,11 +200,14 @@ function listColumns(state: State, { source, keys, sides }: KeysPanel, width: nu
     const cells = keys.map(({ key, kv }): Span => {
       const own = valueOn(side, key);
       if (own === undefined) return dim(`(${side.problem ?? 'not known'})`);
-      return span(own === null ? '(not there)' : summarizeValue(own.value, width), own?.value === kv?.value ? 'plain' : 'warn');
+      if (own === null) return span('(not there)', kv === null ? 'plain' : 'warn');
+      const isRewritten = own.value === kv?.value && own.modRevision !== kv.modRevision;
+      const text = `${summarizeValue(own.value, width)}${isRewritten ? ` (rev ${own.modRevision})` : ''}`;
+      return span(text, own.modRevision === kv?.modRevision ? 'plain' : 'warn');
     });
-    // For a moment, a leader that was just cut off may be ahead of the majority.
-    const isAhead = keys.some(({ key }) => (valueOn(side, key)?.modRevision ?? 0) > (recentKeys.get(state).revision ?? 0));
-    return { nodes: side.nodes, cells, isStale: !isAhead && cells.some(({ style }) => style === 'warn') };
+    // The rows may be equal although the node lacks other changes. A leader that was just cut off may even be ahead.
+    const isStale = side.problem === null && side.revision < (recentKeys.get(state).revision ?? 0);
+    return { nodes: side.nodes, cells, isStale };
   });
   return [
     { nodes: current.map(({ id }) => id), isStale: false, cells: keys.map((key) => drawValue(state, key, width)) },
@@ -188,11 +217,11 @@ function listColumns(state: State, { source, keys, sides }: KeysPanel, width: nu
 
 function drawLabel(state: State, { nodes, isStale }: ValueColumn, width: number, glyphs: Glyphs): Span {
   const names = nodes.map((id) => nodeLabel(state, id, glyphs, width));
-  const all = names.join(' ');
+  const [all, short] = [names.join(' '), `${names[0]} +${names.length - 1}`];
   const texts = [
-    ...(isStale ? [`${all} (stale)`, `${all} stale`] : []),
+    ...(isStale ? [`${all} (stale)`, `${all} stale`, `${short} stale`, `${names.length} stale`] : []),
     all,
-    `${names[0]} +${names.length - 1}`,
+    short,
     formatCountWithNoun(names.length, 'node'),
   ];
   return span(firstFitting(texts, width), isStale ? 'warn' : 'bold');
