@@ -127,9 +127,7 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
       expectScreen(bench.output.styled, `${look}/${name}-${columns}x${rows}`);
     };
     await bench.output.until(has('4/5 up'));
-    await bench.type('4', has('+ city:'));
-    await bench.type('l', has('ulm'));
-    await bench.type('j', has('VALUE JSON'));
+    await bench.type('4', has('city:ulm', 'VALUE JSON'));
     shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
     shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
     await bench.type('\x1b', has('KEYS 250'));

@@ -1,8 +1,10 @@
 /** Parts that several panes show of a key: its value on each node, a change of its value, and the time left of its lease. */
 
 import { diffArrays } from 'diff';
+import { clamp } from '../../base/numbers.ts';
 import { formatAge } from '../../base/text/duration.ts';
-import { summarizeValue } from '../drawing/json-rows.ts';
+import { summarizeValue, valueRows } from '../drawing/json-rows.ts';
+import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import { dim, plainText, type Row, type Style, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
@@ -63,6 +65,22 @@ export function diffRows(before: readonly Row[], after: readonly Row[]): readonl
     else if (removed) mark = span('- ', 'bad', true);
     return value.map(({ row }): Row => [mark, ...row]);
   });
+}
+
+/** Draws a legend, and the stored value against the one that replaces it, from their first difference on. */
+export function renderValueChange(stored: string | null, next: string, label: string, { width, height }: Area): readonly Row[] {
+  const rowsOf = (value: string): readonly Row[] => valueRows(value, Math.max(8, width - 4)).rows;
+  const diff = diffRows(stored === null ? [] : rowsOf(stored), rowsOf(next));
+  const room = Math.max(1, height - 1);
+  const firstChange = diff.findIndex((row) => !plainText(row).startsWith(' '));
+  const top = clamp(firstChange - 1, 0, diff.length - room);
+  const legend: Row = [
+    span(' - ', 'bad'),
+    dim('stored  '),
+    span('+ ', 'good'),
+    dim(`${label}${diff.length > room ? `  lines ${top + 1}..${top + room} of ${diff.length}` : ''}`),
+  ];
+  return [legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
 }
 
 /** A lease is highlighted when less than this share of its TTL remains: clients that keep a lease alive renew it earlier. */

@@ -85,7 +85,7 @@ function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: Clust
     const isSame =
       before?.type === 'stretch' && column.type === 'stretch' && before.state === cell.state && before.term === cell.term;
     if (isSame) blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
-    else blocks.push({ ...column, ...cell, last });
+    else blocks.push({ ...column, ...cell, last, ...(column.type === 'earlier' && { term: 0 }) });
   }
   return blocks;
 }

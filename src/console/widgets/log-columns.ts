@@ -16,9 +16,9 @@ export interface LogColumn {
   readonly last: number;
   /**
    * `entry` shows a command. `tip` holds the entries that are replicating under load, and keeps its place. `set-up`
-   * holds all entries before a lesson's own.
+   * holds all entries before a lesson's own, and `earlier` several terms on which all nodes agree.
    */
-  readonly type: 'stretch' | 'entry' | 'tip' | 'set-up';
+  readonly type: 'stretch' | 'entry' | 'tip' | 'set-up' | 'earlier';
   readonly width: number;
 }
 
@@ -36,6 +36,8 @@ export interface LogPlan {
 }
 
 const WIDTHS = { entry: 6, shortestCommand: 11, longestEntry: 24, stretch: 5, namedStretch: 12, tip: 14 };
+/** A few terms tell the story of a lesson or a failover, so they keep their blocks at any width. */
+const MAX_UNFOLDED_TERMS = 4;
 
 /** A cell of a log, with the entries of an unknown term counted as what they are known to be. */
 export function cellAt(node: ObservedNode, index: number, logs: ClusterStatusWithLogEntries): LogMatrixCell {
@@ -75,11 +77,31 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
   // All single entries have one width, so that they keep their places as the log grows.
   const longest = Math.max(...(tip === null ? [0, 1, 2, 3] : []).map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
   const cap = clamp(2 * Math.ceil(longest / 2), 12, width < 100 ? 16 : 24);
-  const fixed = (count: number): readonly LogColumn[] =>
-    withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
+  const fixed = (count: number): readonly LogColumn[] => {
+    const columns = withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
+    return tip === null ? foldEarlierTerms(columns, logs, width) : columns;
+  };
   let count = tip === null ? Math.max(1, Math.floor((width * plan.entryShare) / cap)) : 0;
   while (count > 1 && sumOf(fixed(count)) > width) count -= 1;
   return fitColumns([...fixed(count), ...tips], width, cursor ?? newest);
+}
+
+/** Joins the oldest terms that all nodes have committed, as many as it takes to fit `width`. The newest of them stays. */
+function foldEarlierTerms(columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries, width: number): readonly LogColumn[] {
+  const nodes = logs.status.nodes.filter(({ status }) => status !== null);
+  const isAgreed = ({ type, first }: LogColumn): boolean =>
+    type === 'stretch' && nodes.every((node) => cellAt(node, first, logs).state === 'committed');
+  if (columns.filter(isAgreed).length <= MAX_UNFOLDED_TERMS) return columns;
+  const from = columns.findIndex(isAgreed);
+  const oldest = columns[from];
+  let folded = columns;
+  for (let to = from + 1; oldest !== undefined && sumOf(folded) > width; to += 1) {
+    const [joined, next] = [columns[to], columns[to + 1]];
+    if (joined === undefined || next === undefined || !isAgreed(joined) || next.type !== 'stretch') break;
+    const earlier: LogColumn = { first: oldest.first, last: joined.last, type: 'earlier', width: WIDTHS.namedStretch };
+    folded = columns.toSpliced(from, to - from + 1, earlier);
+  }
+  return folded;
 }
 
 /** One narrow column for the set-up, and one for each later entry; null if their commands do not fit. */

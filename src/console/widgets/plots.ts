@@ -25,11 +25,20 @@ interface Plot {
   readonly high?: number;
   /** Rates of work have the colour of the timeline's writes. */
   readonly style?: Style;
+  /** A percentile is no amount, and hardly ever falls to 0, so bars would fill the plot. */
+  readonly isLine?: true;
   /** Why the plot may have no values. */
   readonly none?: string;
 }
 
-const LOOP_DELAY: Plot = { title: 'LOOP DELAY P99', pick: ({ loopMs }) => loopMs, text: formatDurationMs, least: 5, high: 100 };
+const LOOP_DELAY: Plot = {
+  title: 'LOOP DELAY P99',
+  pick: ({ loopMs }) => loopMs,
+  text: formatDurationMs,
+  least: 5,
+  high: 100,
+  isLine: true,
+};
 
 const PLOTS: readonly Plot[] = [
   {
@@ -47,7 +56,7 @@ const PLOTS: readonly Plot[] = [
     high: 100,
     none: 'no recent writes',
   },
-  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2, high: 50 },
+  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2, high: 50, isLine: true },
   LOOP_DELAY,
   { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10 },
   { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576 },
@@ -135,10 +144,9 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
   const last = series.slice(-CURRENT_SECONDS).findLast((value) => value !== null);
   const title = last === undefined ? plot.title : `${plot.title} ${plot.text(last)}`;
   const most = known.length === 0 ? [] : [dim(`max ${plot.text(Math.max(...known))}`)];
-  // A second with the value 0 has the lowest bar, and one without a value has none.
-  const eighths = series.map((value) => (value === null ? 0 : Math.max(1, Math.ceil((8 * room * value) / top))));
+  const heights = series.map((value) => (value === null ? null : (room * value) / top));
   const area = Array.from({ length: room }, (_, y): Row => {
-    const bars = eighths.map((count) => (glyphs.bars[clamp(count - 8 * (room - 1 - y), 0, 8)] ?? ' ').repeat(perSecond));
+    const bars = (plot.isLine ? drawLine : drawBars)(heights, room - 1 - y, perSecond, glyphs);
     const bottom = y === room - 1 ? '0' : '';
     const mark = y === 0 ? plot.text(top) : bottom;
     const body = known.length === 0 && y === room >> 1 ? dim(centre(plot.none ?? 'no data yet', cells, glyphs)) : null;
@@ -148,6 +156,27 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
     ];
   });
   return [panelTitle(title, width, glyphs, most), ...area, ...(hasAxes ? [axisRow(state, cells, perSecond, glyphs)] : [])];
+}
+
+/** The values in rows, one for each second. Null for a second without a value. */
+type Heights = readonly (number | null)[];
+
+/** The cells of each second in one row, which counts from the bottom. The value 0 has the lowest bar. */
+function drawBars(heights: Heights, row: number, perSecond: number, { bars }: Glyphs): readonly string[] {
+  const eighths = heights.map((height) => (height === null ? 0 : Math.max(1, Math.ceil(8 * height))));
+  return eighths.map((count) => (bars[clamp(count - 8 * row, 0, 8)] ?? ' ').repeat(perSecond));
+}
+
+/** Like `drawBars`, but only their upper edge. A jump over whole rows is joined by a vertical line. */
+function drawLine(heights: Heights, row: number, perSecond: number, { levels, vertical }: Glyphs): readonly string[] {
+  const steps = heights.map((height) => (height === null ? null : Math.max(1, Math.ceil(levels.length * height)) - 1));
+  const rowOf = (step: number): number => Math.floor(step / levels.length);
+  return steps.map((step, i) => {
+    if (step === null) return ' '.repeat(perSecond);
+    if (rowOf(step) === row) return (levels[step % levels.length] ?? ' ').repeat(perSecond);
+    const isCrossed = (rowOf(step) - row) * (rowOf(steps[i - 1] ?? step) - row) < 0;
+    return (isCrossed ? vertical : '').padEnd(perSecond);
+  });
 }
 
 /** Draws the time axis under a plot, with marks for injected faults (`!`), healed faults (`+`) and elections. */

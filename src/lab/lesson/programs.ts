@@ -6,6 +6,8 @@ import { type BilingualText, bilingual, type LessonLanguage, resultInChinese } f
 export interface LessonPrograms {
   readonly names: readonly [string, string];
   readonly calls: readonly PlannedCall[];
+  /** The nodes are a subject of the lesson too, so they are drawn above the programs where there is room. */
+  readonly keepsNodes?: true;
 }
 
 export interface PlannedCall {
@@ -13,8 +15,8 @@ export interface PlannedCall {
   /** Null for something that the store does by itself. */
   readonly program: string | null;
   readonly call?: BilingualText;
-  /** What the store has done if the statement succeeded. */
-  readonly success: BilingualText;
+  /** What the store has done if the statement succeeded. Absent for a read, which shows its value. */
+  readonly success?: BilingualText;
   /** The program is paused from this call until its next one. */
   readonly pauses?: true;
 }
@@ -30,6 +32,7 @@ export interface ShownCall {
 export interface ShownPrograms {
   readonly names: LessonPrograms['names'];
   readonly calls: readonly ShownCall[];
+  readonly keepsNodes?: true;
 }
 
 export const PROGRAM_TEXTS = {
@@ -40,16 +43,21 @@ export const PROGRAM_TEXTS = {
   none: bilingual('no calls yet', '还没有调用'),
 } as const;
 
-export function showPrograms({ names, calls }: LessonPrograms, facts: LessonFacts, language: LessonLanguage): ShownPrograms {
+export function showPrograms(
+  { calls, ...programs }: LessonPrograms,
+  facts: LessonFacts,
+  language: LessonLanguage,
+): ShownPrograms {
   const shown = calls.flatMap(({ statement, program, call, success, pauses = false }) => {
     const result = facts.answer(statement);
     if (result === null) return [];
     // A wait prints nothing.
-    const hasFailed = !/^(?:$|OK|SUCCESS)/.test(result);
+    const hasFailed = !/^(?:$|OK|SUCCESS|")/.test(result);
     const failure = result === 'FAILURE' ? PROGRAM_TEXTS.refused : bilingual(result, resultInChinese(result));
-    return { program, call: call?.[language] ?? '', answer: (hasFailed ? failure : success)[language], hasFailed, pauses };
+    const answer = hasFailed ? failure[language] : (success?.[language] ?? result);
+    return { program, call: call?.[language] ?? '', answer, hasFailed, pauses };
   });
-  return { names, calls: shown };
+  return { ...programs, calls: shown };
 }
 
 /** For plain output and screen readers. */

@@ -71,3 +71,9 @@ it('shows the cursor at every index and width, and stays within the width', () =
       expect(Math.max(...[ruler, ...rows].map(rowWidth))).toBeLessThanOrEqual(width);
     }
 });
+
+it('folds the terms on which all nodes agree, so that the newest entries keep their room', () => {
+  const terms = Array.from({ length: 80 }, (_, i) => 1 + Math.floor(i / 10));
+  const [row = ''] = draw(fakeClusterStatus(3, terms, 80), terms).rows.map(show);
+  expect(row).toMatch(/^<earlier[^>]*> .*<term 8.*> (?:<T8 k=\d+> ?){4}$/);
+});

@@ -5,6 +5,7 @@ import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, fitRow, fitRows, type Row, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { shownAnswer } from '../../state/answer.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { normalLagOf } from '../../state/rate.ts';
@@ -69,13 +70,8 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
 }
 
 /** The subject of the lesson comes first: the programs or the nodes, and right below them the keys. */
-function drawLessonOverview(state: State, { programs, language }: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
-  const { least, most } = measureNodes(state.status, width);
-  const top =
-    programs === undefined
-      ? drawCards(state, { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) }, glyphs)
-      : drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs);
-  const upper = [...top, ...drawLessonKeys(state, { width, height: height - top.length }, glyphs)];
+function drawLessonOverview(state: State, page: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
+  const upper = drawLessonSubject(state, page, { width, height }, glyphs);
   const fold = findLogFold(state);
   const wanted = fold === null ? state.status.nodes.length + 3 : FOLDED_ROWS;
   const logs = height - upper.length >= wanted + MIN_PANEL_ROWS ? wanted : 0;
@@ -85,6 +81,19 @@ function drawLessonOverview(state: State, { programs, language }: LessonPage, { 
     ...drawLogPanel(state, fold, { width, height: logs }, glyphs),
     ...drawEventsPanel(state, { width, height: events < MIN_PANEL_ROWS ? 0 : events }, glyphs),
   ];
+}
+
+function drawLessonSubject(state: State, { programs, language }: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
+  const { least, most } = measureNodes(state.status, width);
+  const withKeys = (top: Rows): Rows => [...top, ...drawLessonKeys(state, { width, height: height - top.length }, glyphs)];
+  if (programs !== undefined && programs.keepsNodes !== true)
+    return withKeys(drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs));
+  const nodes = withKeys(
+    drawCards(state, { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) }, glyphs),
+  );
+  if (programs === undefined) return nodes;
+  const room = Math.min(height - nodes.length, PROGRAMS_ROWS - 2);
+  return [...nodes, ...(room > 0 ? drawPrograms(programs, language, { width, height: room }, glyphs) : [])];
 }
 
 function shareRows(state: State, { width, height }: Area, fold: LogFold | null, glyphs: Glyphs): Heights {
@@ -98,9 +107,11 @@ function shareRows(state: State, { width, height }: Area, fold: LogFold | null, 
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
   const entries = fold === null ? open : fixed(FOLDED_ROWS);
+  // The rows of an answer come from the logs, since equal ones can share a row.
+  const keepsFaultRow = shownAnswer(state) !== undefined && height - nodes.least - problems.length - 8 >= SHORT_TIMELINE_ROWS;
   const timeline = isTall
     ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? 3 : 0))
-    : { least: 2, most: SHORT_TIMELINE_ROWS };
+    : { least: keepsFaultRow ? SHORT_TIMELINE_ROWS : 2, most: SHORT_TIMELINE_ROWS };
   const [cards = 0, findings = 0, logs = 0, lists = 0, time = 0] = shareHeight(height, [
     { least: Math.min(nodes.least, height), most: isTall ? nodes.most : nodes.least },
     fixed(problems.length && problems.length + 1),

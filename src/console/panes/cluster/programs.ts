@@ -9,6 +9,8 @@ import { blanks, centre, drawBox, shapesOf } from '../../widgets/box.ts';
 
 /** A frame around the names and six rows. */
 export const PROGRAMS_ROWS = 9;
+/** A lower area has no frame, and shows only the newest calls. */
+const MIN_FRAMED_ROWS = 4;
 const MAX_LANE_CELLS = 30;
 const PROGRAM_STYLES: readonly [Style, Style] = ['term1', 'term2'];
 
@@ -31,7 +33,9 @@ export function drawPrograms(
   const pause = shapesOf(glyphs).paused;
   const rows = calls.flatMap((call, y) => {
     const cellOf = (side: 0 | 1): Row => {
-      if (call.program === names[side]) return drawArrow(call, side, lane, glyphs);
+      // Without the heading, a call names its program.
+      const named = area.height < MIN_FRAMED_ROWS ? { ...call, call: `${call.program}: ${call.call}` } : call;
+      if (call.program === names[side]) return drawArrow(named, side, lane, glyphs);
       return calls.slice(0, y).findLast(({ program }) => program === names[side])?.pauses ? textRow(pause, 'warn') : [];
     };
     const usual = PROGRAM_STYLES[names.indexOf(call.program ?? '')] ?? 'warn';
@@ -39,6 +43,7 @@ export function drawPrograms(
     const paused = textRow(`${pause} ${PROGRAM_TEXTS.paused[language]}`, 'warn');
     return call.pauses ? [row, join((side) => (names[side] === call.program ? paused : []), '', 'plain')] : [row];
   });
+  if (area.height < MIN_FRAMED_ROWS) return rows.slice(-area.height).map((row) => [blanks(1), ...row]);
   const heading = join((side) => [span(names[side], PROGRAM_STYLES[side], true)], PROGRAM_TEXTS.store[language], 'bold');
   const rest = Array.from({ length: area.height }, (_, y) =>
     join(() => [], y + rows.length === 0 ? PROGRAM_TEXTS.none[language] : '', 'dim'),

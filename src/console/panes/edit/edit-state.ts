@@ -17,6 +17,8 @@ export interface KeyEdit {
   readonly line: LineEditorState;
   /** `busy`: the external editor runs, or the value is being saved. */
   readonly stage: 'typing' | 'busy' | 'confirm' | 'conflict' | 'failed';
+  /** Ctrl-X has asked whether to save the changes. */
+  readonly isLeaving?: boolean;
   /** Says what happened, or what Enter will do. */
   readonly notice: string;
   /** The text that the user was warned is not JSON. */

@@ -52,8 +52,9 @@ export const valueEditor: Overlay<KeyEdit> = {
   onKey: (state, edit, key) => {
     const name = keyName(key);
     if (edit.stage === 'busy') return state;
+    if (edit.isLeaving) return answerLeaving(state, { ...edit, isLeaving: false }, name);
     if (name === 'escape') return closeEdit(state, edit);
-    if (name === 'ctrl-x') return notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
+    if (name === 'ctrl-x') return hasDraft(edit) ? withOverlay(state, { ...edit, isLeaving: true }) : discard(state, edit);
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
@@ -103,9 +104,20 @@ function beginEdit(state: State, key: string, kv: KeyValue | null, inEditor: boo
 
 const dropDraft = (state: State, { key, purpose }: KeyEdit): State => (purpose === 'edit' ? setDraft(state, key, null) : state);
 
+const hasDraft = (edit: KeyEdit): boolean => isChanged(edit) && (edit.purpose === 'edit' || edit.stage === 'typing');
+
+const discard = (state: State, edit: KeyEdit): State => notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
+
+/** The question is nano's, whose users press Ctrl-X and y to save. */
+function answerLeaving(state: State, edit: KeyEdit, name: string | null): State {
+  if (name === 'y' || name === 'Y') return submit(state, edit);
+  if (name === 'n' || name === 'N') return discard(state, edit);
+  return name === 'escape' ? withOverlay(state, edit) : state;
+}
+
 function closeEdit(state: State, edit: KeyEdit): State {
-  const { key, purpose, stage, base, line } = edit;
-  if (!isChanged(edit) || (purpose === 'restore' && stage !== 'typing')) return closed(dropDraft(state, edit));
+  const { key, base, line } = edit;
+  if (!hasDraft(edit)) return closed(dropDraft(state, edit));
   const how = base !== null && viewOf(state).hasValuePane ? keyFor(state.keymap, 'edit-key') : `:edit ${quoteWordIfNeeded(key)}`;
   return notify(
     closed(setDraft(state, key, { ...draftOf(edit), cursor: line.cursor })),

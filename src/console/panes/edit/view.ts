@@ -1,17 +1,15 @@
 /** Draws an edit: the text that is typed, or the stored value against the new one. */
 
-import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { findJsonSyntaxError } from '../../../base/text/json-layout.ts';
 import { hasMixedLineEnds, lineEndOf } from '../../../ops/shell/line-editor.ts';
-import { valueRows } from '../../drawing/json-rows.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
-import { dim, plainText, type Row, span, textRow } from '../../drawing/rows.ts';
+import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { StatusLine } from '../../state/pane.ts';
-import { diffRows } from '../../widgets/key-parts.ts';
+import { renderValueChange } from '../../widgets/key-parts.ts';
 import { entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { renderTextRows } from './text-rows.ts';
 
@@ -32,22 +30,13 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
   );
   if (stage === 'typing') return [title, ...words, ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs)];
   if (stage === 'busy') return [title, ...words];
-  const rowsOf = (value: string): readonly Row[] => valueRows(value, Math.max(8, width - 4)).rows;
-  const diff = diffRows(base === null ? [] : rowsOf(base.value), rowsOf(valueOfEdit(edit)));
-  const room = Math.max(1, height - words.length - 2);
-  const firstChange = diff.findIndex((row) => !plainText(row).startsWith(' '));
-  const top = clamp(firstChange - 1, 0, diff.length - room);
-  const legend: Row = [
-    span(' - ', 'bad'),
-    dim('stored  '),
-    span('+ ', 'good'),
-    dim(`yours${diff.length > room ? `  lines ${top + 1}..${top + room} of ${diff.length}` : ''}`),
-  ];
-  return [title, ...words, legend, ...diff.slice(top, top + room).map((row) => [span(' '), ...row])];
+  const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', { width, height: height - words.length - 1 });
+  return [title, ...words, ...change];
 }
 
 export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): StatusLine {
   const { line, base, layout } = edit;
+  if (edit.isLeaving) return { row: [span(' Save your changes? ', 'warn'), span(' y/n ', 'active')], x: null };
   if (!isEditable(edit)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
   const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
   if (layout === null) facts.push(...describeLineEnds(line.text, base?.value ?? ''));
@@ -66,10 +55,16 @@ export function listEditHints(edit: KeyEdit): readonly (readonly [string, string
   if (stage === 'busy') return [];
   const resolveConflict = base === null ? 'create it again' : 'overwrite';
   const save = base === origin ? 'save' : resolveConflict;
+  if (edit.isLeaving)
+    return [
+      ['y', save],
+      ['n', 'discard'],
+      ['Esc', 'continue editing'],
+    ];
   return [
     [entersNewLine(edit) ? 'Ctrl-S' : 'Enter', save],
     ['Esc', isChanged(edit) && edit.purpose === 'edit' ? 'keep draft' : 'close'],
-    ['Ctrl-X', 'discard'],
+    ['Ctrl-X', 'exit'],
     ['Ctrl-O', 'editor'],
     [entersNewLine(edit) ? 'Enter' : 'Ctrl-N', 'new line'],
   ];

@@ -21,6 +21,7 @@ import { dim, type Row, type Style, span, textRow, truncateRow } from '../../dra
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { Hint, StatusLine } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
+import { renderValueChange } from '../../widgets/key-parts.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
 import { canDropLeases, countOverwrites, type KeyAction, needsOverride, soleSourceOf, unseenChangesOf } from './action-state.ts';
 
@@ -83,11 +84,21 @@ export function renderActionPanel(state: State, action: KeyAction, { width }: Ar
     const more = selections.length > room ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')] : [];
     return [title, ...remarks, ...selections.slice(0, room).map((each) => selectionRow(each, width)), ...more];
   }
+  const difference = stage === 'review' ? renderRevertedValue(run.plan.changes, { width, height: room }) : null;
+  if (difference !== null) return [title, ...remarks, ...difference];
   return [
     title,
     ...remarks,
     ...items.slice(top, top + room).map((item) => truncateRow(itemRow(item, width, glyphs), width, glyphs.ellipsis)),
   ];
+}
+
+/** Null unless the plan gives one key an earlier value. */
+function renderRevertedValue([only]: readonly PlannedChange[], { width, height }: Area): readonly Row[] | null {
+  const [stored, restored] = [only?.replacedValue, only?.reverts?.[0]?.before?.value];
+  if (only === undefined || stored === undefined || restored === undefined) return null;
+  const name = [span(` ${sanitizeUntrustedText(only.key, width)}`), dim(`  ${REVERT_PHRASES.replace[0]}`)];
+  return [name, ...renderValueChange(stored, restored, 'after the undo', { width, height: height - 1 })];
 }
 
 function selectionRow({ name, isPrefix, search = '', except = [] }: KeySelection, width: number): Row {

@@ -5,6 +5,8 @@ import type { KeyValue } from '../../../store/kv/commands.ts';
 export interface ClosedFolder {
   readonly key: string;
   readonly keyCount: number;
+  /** One of its keys, which stands in its place if it is the only one. */
+  readonly first?: KeyValue;
 }
 
 /** What the list loads. The rows of open folders are derived from the names. */
@@ -34,7 +36,7 @@ export function foldersOf(key: string, prefix: string): readonly string[] {
   return folders;
 }
 
-/** Replaces the keys of each closed folder by one item. */
+/** Replaces the keys of each closed folder by one item. Once all keys are counted, `unfoldSingleKeys` follows. */
 export function foldKeys(kvs: readonly KeyValue[], { prefix, startsClosed, toggled }: Folding): ListItem[] {
   const items: ListItem[] = [];
   for (const kv of kvs) {
@@ -42,10 +44,14 @@ export function foldKeys(kvs: readonly KeyValue[], { prefix, startsClosed, toggl
     const last = items.at(-1);
     if (folder === undefined) items.push(kv);
     else if (last?.key === folder && !isKey(last)) items[items.length - 1] = { key: folder, keyCount: last.keyCount + 1 };
-    else items.push({ key: folder, keyCount: 1 });
+    else items.push({ key: folder, keyCount: 1, first: kv });
   }
   return items;
 }
+
+/** A folder with one key would only hide its value. */
+export const unfoldSingleKeys = (items: readonly ListItem[]): readonly ListItem[] =>
+  items.map((item) => (!isKey(item) && item.keyCount === 1 ? (item.first ?? item) : item));
 
 export interface TreeRow {
   readonly key: string;
@@ -58,12 +64,13 @@ export interface TreeRow {
   readonly parent: string;
 }
 
-/** Puts a row for each open folder before its first item. With `prefix` null, the list stays flat. */
+/** Puts a row for each open folder before its first item, unless that is its only key. With `prefix` null, the list stays flat. */
 export function toTreeRows(items: readonly ListItem[], prefix: string | null): readonly TreeRow[] {
   let open: readonly string[] = [];
   return items.flatMap((item, index) => {
     const all = prefix === null ? [] : foldersOf(item.key, prefix);
-    const folders = isKey(item) ? all : all.slice(0, -1);
+    const isShared = (folder: string): boolean => [index - 1, index + 1].some((at) => items[at]?.key.startsWith(folder));
+    const folders = isKey(item) ? all.filter(isShared) : all.slice(0, -1);
     const rows = [...folders, item.key]
       .map(
         (key, depth): TreeRow => ({

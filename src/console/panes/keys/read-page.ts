@@ -4,7 +4,7 @@ import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import type { RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
 import { prefixRangeEnd, smallestKeyAfter } from '../../../store/kv/key-order.ts';
 import { type ReadFailure, readOrStale } from '../../state/load.ts';
-import { foldKeys, isKey, type ListItem } from './folders.ts';
+import { foldKeys, isKey, type ListItem, unfoldSingleKeys } from './folders.ts';
 
 export interface PageRequest {
   readonly prefix: string;
@@ -71,7 +71,13 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
   const startsClosed = request.startsClosed ?? keyCount > MAX_OPEN_KEYS;
   const counts = await countKeys(kv, request, keyCount, options);
   const items: ListItem[] = [];
-  const withKeysLeft = (left: number): Page => ({ items, count: items.length + left, ...counts, revision, startsClosed });
+  const withKeysLeft = (left: number): Page => ({
+    items: unfoldSingleKeys(items),
+    count: items.length + left,
+    ...counts,
+    revision,
+    startsClosed,
+  });
   for (;;) {
     items.push(...foldKeys(page.kvs, { ...request, startsClosed }));
     const [last, left, wanted] = [items.at(-1), page.count - page.kvs.length, request.limit - items.length];

@@ -3,7 +3,7 @@
 import { canReadKeys } from '../../state/key-moment.ts';
 import { isStoreNewer, load, readOrStale, reloadMs } from '../../state/load.ts';
 import type { State } from '../../state/state.ts';
-import { foldKeys } from './folders.ts';
+import { foldKeys, unfoldSingleKeys } from './folders.ts';
 import { atMoment, isScanned, type KeyList, keyList } from './pages.ts';
 import { continueScan, NEW_SCAN, type Scan } from './scan.ts';
 
@@ -55,7 +55,7 @@ function step(state: State, scan: Scan): State {
 /** The cursor stays on its key, or at the top while the first results arrive. */
 export function showResults(state: State): State {
   const { found, order, prefix, toggled, rows: before, cursor } = keyList.get(state);
-  const rows = order === 'name' ? foldKeys(found, { prefix, toggled, startsClosed: false }) : found;
+  const rows = order === 'name' ? unfoldSingleKeys(foldKeys(found, { prefix, toggled, startsClosed: false })) : found;
   const kept = cursor === 0 ? 0 : rows.findIndex(({ key }) => key === before[cursor]?.key);
   const position = kept >= 0 ? kept : Math.max(0, Math.min(cursor, rows.length - 1));
   return keyList.set(state, { rows, first: 0, total: rows.length, cursor: position, pendingCursor: null });

@@ -8,7 +8,7 @@ import { type Columns, column, rightColumn } from '../../drawing/table.ts';
 import { describeReadError, type Loading, load, NOT_LOADED } from '../../state/load.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, type State } from '../../state/state.ts';
-import { SEPARATORS, type TreeRow } from './folders.ts';
+import { foldersOf, SEPARATORS, type TreeRow } from './folders.ts';
 import { keyList, restartList } from './pages.ts';
 import { treeOf } from './tree.ts';
 
@@ -78,7 +78,9 @@ export function usageColumns(state: State): Columns<TreeRow> {
     (text: (found: RowUsage, level: Level) => string) =>
     (row: TreeRow): string => {
       const level = levels.get(levelOf(state, row));
-      const found = level?.rows.find(({ prefix }) => prefix === row.key);
+      // A single key stands in the place of its folder.
+      const name = foldersOf(row.key, keyList.get(state).prefix).find(({ length }) => length > row.parent.length) ?? row.key;
+      const found = level?.rows.find(({ prefix }) => prefix === name);
       return level === undefined || found === undefined ? '' : text(found, level);
     };
   const hasBytes = [...levels.values()].some((level) => bytesOf(level) > 0);

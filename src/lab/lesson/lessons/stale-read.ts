@@ -1,10 +1,34 @@
 import { FAILURE_LINES } from '../../scenario/outcome.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
-import { bilingual } from '../text.ts';
+import { bilingual, sameInBothLanguages } from '../text.ts';
 
 const CUT_OFF: LessonPart = {
   title: bilingual('Reading from a replaced leader', '向过时的领导者读取'),
   leader: 'n1',
+  programs: {
+    names: ['ann', 'bob'],
+    keepsNodes: true,
+    calls: [
+      {
+        statement: 'put lesson:x old',
+        program: 'bob',
+        call: bilingual('write old', '写入 old'),
+        success: sameInBothLanguages('x=old'),
+      },
+      {
+        statement: 'put lesson:x new',
+        program: 'bob',
+        call: bilingual('write new', '写入 new'),
+        success: sameInBothLanguages('x=new'),
+      },
+      { statement: 'finish read', program: 'ann', call: bilingual('read x at n1', '在 n1 读取 x') },
+      {
+        statement: 'at n1 get lesson:x --consistency stale',
+        program: 'ann',
+        call: bilingual('stale read at n1', '在 n1 陈旧读'),
+      },
+    ],
+  },
   steps: [
     {
       type: 'explain',
@@ -17,7 +41,7 @@ const CUT_OFF: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('First we write x=old.', '先写入 x=old。'),
+      text: bilingual('First the client bob writes x=old.', '客户端 bob 先写入 x=old。'),
       statements: ['put lesson:x old', 'wait until all agree'],
     },
     {
@@ -25,8 +49,8 @@ const CUT_OFF: LessonPart = {
       id: 'linear',
       scene: 'overview',
       text: bilingual(
-        'Next we cut n1 off. The others elect a new leader and write x=new. A client that can still reach n1 reads x there. What does it get?',
-        '接下来隔离 n1。其余节点选出新的领导者，并写入 x=new。一个仍能连上 n1 的客户端向它读取 x，会得到什么？',
+        'Next we cut n1 off. The others elect a new leader and write x=new. The client ann can still reach n1, and reads x there. What does ann get?',
+        '接下来隔离 n1。其余节点选出新的领导者，并写入 x=new。客户端 ann 仍能连上 n1，向它读取 x，会得到什么？',
       ),
       choices: [
         {

@@ -5,8 +5,14 @@ import { STARTUP_LOG_PREFIX } from '../../../store/node/log/node-log.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 
 const MAX_BYTES = 16_384;
-const EXIT_REASON_LINES = 20;
-const LogLine = z.looseObject({ level: z.string(), message: z.string(), error: z.string().optional() });
+/** Enough to find an exception's message above its stack. */
+const EXIT_REASON_LINES = 40;
+const LogLine = z.looseObject({
+  level: z.string(),
+  message: z.string(),
+  time: z.string().optional(),
+  error: z.string().optional(),
+});
 
 /** Returns the error message with which the node ended, or after a crash the log line that names the cause. */
 export async function readNodeExitReason(dir: string, id: string): Promise<string> {
@@ -19,6 +25,13 @@ export async function findNodeExitError(dir: string, id: string): Promise<string
   const last = parseLogLine(lines.at(-1));
   if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
   return last.level === 'error' ? last.error : undefined;
+}
+
+/** Whether the process that started at `startedAt`, in milliseconds since 1970, was told to stop and has logged no error since. */
+export async function hasNodeStoppedInOrder(dir: string, id: string, startedAt: number): Promise<boolean> {
+  const lines = (await readLastLogFileLines(dir, id, EXIT_REASON_LINES)).map(parseLogLine);
+  const at = lines.findLastIndex((line) => line?.message === 'stopping' && Date.parse(line.time ?? '') >= startedAt);
+  return at >= 0 && lines.slice(at).every((line) => line !== null && line.level !== 'error');
 }
 
 /** Startup progress of a node: `loading snapshot 40 %`. Null when its latest log line is about something else. */

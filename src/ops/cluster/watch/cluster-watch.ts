@@ -10,7 +10,7 @@ import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults } from '../faults/ledger.ts';
 import { isUntried } from '../member-routes.ts';
-import { findCrashReasonLine, findNodeExitError, readLastLogFileLines } from '../processes/node-log-file.ts';
+import { findNodeExitError, hasNodeStoppedInOrder } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { EventFormatter } from './event-formatter.ts';
 import { FolderWatch } from './folder-watch.ts';
@@ -22,8 +22,6 @@ import type { ClusterStatusStore } from './status-store.ts';
 
 /** Used if the system has no file notifications, or if a fault expires by itself. */
 const POLL_MS = 500;
-/** Lines read from the log of a node that has ended: enough to find an exception's message above its stack. */
-const LOG_LINES = 40;
 /** Used while file notifications, closed connections and missing heartbeats report the changes. */
 const SLOW_POLL_MS = 10_000;
 /** Nodes send their status every second. After this time without one, the node's process is checked. */
@@ -251,7 +249,7 @@ export class ClusterWatch {
     if (state === old.state && pid === old.pid) return;
     if (state === 'down' || (old.pid !== null && pid !== old.pid)) {
       this.#words.forget(id);
-      await this.#reportExit(id, old.pid);
+      await this.#reportExit(old);
     }
     if (state === 'down') return;
     if (pid !== old.pid) this.#emit(id, 'process', 'info', `started (pid ${pid})`);
@@ -259,7 +257,7 @@ export class ClusterWatch {
     if (state === 'up' && old.state === 'paused') this.#emit(id, 'process', 'info', `resumed (pid ${pid})`);
   }
 
-  async #reportExit(id: NodeId, pid: number | null): Promise<void> {
+  async #reportExit({ id, pid, status }: ObservedNode): Promise<void> {
     const { dir, statuses } = this.#options;
     const killed = statuses.status.faults.findLast(
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
@@ -267,7 +265,13 @@ export class ClusterWatch {
     if (killed !== undefined || dir === null) {
       return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? Date.now() });
     }
-    const last = findCrashReasonLine(await readLastLogFileLines(dir, id, LOG_LINES));
+    const members = this.#configuration;
+    const isRemoved = members !== null && ![...members.voters, ...members.outgoing, ...members.learners].includes(id);
+    if (isRemoved) return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`);
+    const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
+    const isOrderly = statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
+    if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`);
+    const last = await findNodeExitError(dir, id);
     this.#emit(id, 'process', 'error', `ended (pid ${pid})${last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`}`);
   }
 

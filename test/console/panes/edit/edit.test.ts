@@ -181,8 +181,16 @@ it.each(['escape', 'ctrl-c'])('keeps a draft at %s, and shows its conflict each 
   session.store.put({ key: 'setting', value: 'newer' });
   expect(await session.press('n', 'e', 'enter')).toContain('CONFLICT');
   expect(await session.press(key, ':', 'edit setting', 'enter', 'enter')).toMatch(/CONFLICT(.|\n)*\+ originalX/);
-  expect(await session.press('ctrl-x', 'e')).not.toContain('originalX');
+  expect(await session.press('ctrl-x', 'n', 'e')).not.toContain('originalX');
   expect(stored(session)?.value).toBe('newer');
+});
+
+it('asks at Ctrl-X as nano does, and saves with y', async () => {
+  const session = await onKey();
+  expect(await session.press('e', 'ctrl-x')).toContain('The edit was discarded.');
+  expect(await session.press('e', 'X', 'ctrl-x', 'ctrl-x')).toMatch(/originalX.*Save your changes\?/s);
+  await session.press('escape', 'Y', 'ctrl-x', 'y');
+  expect(stored(session)?.value).toBe('originalXY');
 });
 
 it('does not take a repeated Ctrl-S as the answer to a warning or a conflict', async () => {

@@ -267,3 +267,9 @@ it('lets no key or value control the terminal', async () => {
   for (const key of ['/', 'found', 'enter', 'k', 'space', 'c', 'new', 'enter', 'enter', 'x', 'enter', 'U', 'enter', 'o', 'e'])
     expect(await session.press(key), key).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
 });
+
+it('shows the difference before it undoes an edit', async () => {
+  const { session } = await inKeys({ config: 'host a\nport 1\nuser ann' });
+  await session.press('e', 'down', '#', 'ctrl-s');
+  expect(await session.press('U')).toMatch(/after the undo.*\n.* host a .*\n│ - #port 1 .*\n│ \+ port 1 /);
+});

@@ -16,7 +16,7 @@ const cursorOf = ({ state }: ConsoleSession): string | undefined => rowUnderCurs
 it('counts closed folders, and opens and closes them in place', async () => {
   const session = await inKeys(['config/mail', 'config/tls/key', ...numbered('users/', 700), 'zone']);
   expect(session.text).toMatch(/KEYS 703 (.|\n)*\+ config\/ \(2\)(.|\n)*\+ users\/ \(700\)(.|\n)*zone/);
-  expect(await session.press('enter')).toMatch(/▸ - config\/(.|\n)* {3}mail(.|\n)* {3}\+ tls\/ \(1\)(.|\n)*\+ users/);
+  expect(await session.press('enter')).toMatch(/▸ - config\/(.|\n)* {3}mail(.|\n)* {3}tls\/key +2 .* v (.|\n)*\+ users/);
   await session.press('j', 'j', 'j', 'l', 'G');
   expect(cursorOf(session)).toBe('zone');
   expect(await session.press('k', 'h')).toMatch(/mail(.|\n)*▸ \+ users\/ \(700\)(.|\n)*zone/);
@@ -34,4 +34,11 @@ it('pages through many folders in both directions without skipping one', async (
   await session.press('g', ...Array.from({ length: 12 }, () => 'page-down'));
   expect(cursorOf(session)).toBe(folders[12 * page]);
   expect(keyList.get(session.state).rows.every((row) => 'keyCount' in row && row.keyCount === 2)).toBe(true);
+});
+
+it('folds no single key, so that its value is visible', async () => {
+  const session = await inKeys(numbered('user:', 300).map((user) => `${user}:name`));
+  expect(await session.press('enter')).toMatch(/- user:.*\n│ +1000:name .* v .*\n│ +1001:name .* v /);
+  await session.press('G');
+  expect(cursorOf(session)).toBe('user:1299:name');
 });

@@ -12,7 +12,7 @@ it('shows the usage of each folder in the list, and of the rows of a folder that
     return { ...report, rows: report.rows.map((row) => ({ ...row, writers: [] })) };
   };
   const session = new ConsoleSession({}, { ...new FakeDriver(), kv, usage });
-  expect(await session.press('4', 't')).toMatch(/\+ \/app.io\/ +3 +57 B(.|\n)*\+ user: +1 +11 B/);
+  expect(await session.press('4', 't')).toMatch(/\+ \/app.io\/ +3 +57 B(.|\n)*user:1 +1 +11 B/);
   expect(await session.press('enter')).toMatch(/\+ pods\/ +2 +38 B +67 %/);
   expect(await session.press('escape')).not.toContain('BYTES');
 });

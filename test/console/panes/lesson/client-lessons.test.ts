@@ -38,7 +38,7 @@ it('draws the calls of both programs, and lets no lock expire while a page is re
 
 it.each([
   ['cap', 7, /n1 n2 n3 -+ X n4 n5 \(stale\).*\n..x +3 +X 1 [\s\S]*read got "no answer"/],
-  ['stale-read', 6, /n1 \(stale\) -+ X n2 n3 n4 n5.*\n..x +old +X new /],
+  ['stale-read', 6, /n1 \(stale\) -+ X n2 n3 n4 n5.*\n..x +old +X new [\s\S]*read x at n1 -+>\| +X no answer/],
   ['minority-write', 9, /n1 n2 \(stale\) -+ X n3 n4 n5.*\n..x +1 +X 3 /],
 ])('shows the value on both sides in %s', async (name, step, wanted) => {
   expect((await read(name)).screens[step]).toMatch(wanted);

@@ -54,6 +54,8 @@ export interface PlannedChange {
   /** Instead of steps, deletes whatever this range holds by then. */
   readonly range?: KeyRange;
   readonly reverts?: readonly PastWrite[];
+  /** In the revert of a single key, the value that it replaces. */
+  readonly replacedValue?: string | undefined;
   /** The lease of each key that has one. */
   readonly leases: readonly number[];
   readonly keyCount: number;
