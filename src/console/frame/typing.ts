@@ -105,11 +105,13 @@ function feed(state: State, press: Press, route: Route): State {
   return word.length === 0 ? play(state, press, route) : endWord(state, word, press, route);
 }
 
+/** Whether a held key would open a field or a menu, where the keys after it have another meaning. */
+const opensOverlay = (state: State, word: readonly Press[], route: Route): boolean =>
+  word.some((_, i) => rehearse(state, word.slice(0, i + 1), route).state.overlay?.type !== state.overlay?.type);
+
 function hold(state: State, word: readonly Press[], press: Press, route: Route): State {
   const dueAt = press.at + TYPING_PAUSE_MS;
-  // After a key that opens a field or a menu, the same letter is no move.
-  const moves = isMoveKey(state, press.key) && rehearse(state, word, route).state.overlay?.type === state.overlay?.type;
-  if (!moves) return typing.set(state, { word: [...word, press], dueAt });
+  if (!isMoveKey(state, press.key) || opensOverlay(state, word, route)) return typing.set(state, { word: [...word, press], dueAt });
   const after = route(state, press.key) ?? state;
   return typing.set(after, { word: [...word, { ...press, move: { before: state, after } }], dueAt });
 }
@@ -118,9 +120,8 @@ function hold(state: State, word: readonly Press[], press: Press, route: Route):
 function endWord(state: State, word: readonly Press[], press: Press, route: Route): State {
   const name = keyName(press.key);
   if (isName(word) && (name === 'space' || name === 'enter')) return openPrompt(state, word, name === 'space' ? ' ' : '');
-  // Esc takes back the beginning of a command, unless the letters may be meant for a field.
   const cancels = countHeld(word) > 1 && (name === 'escape' || name === 'ctrl-c');
-  if (cancels && overlayOf(rehearse(state, word, route).state)?.kind !== 'prompt') return typing.reset(takeBackMoves(state, word));
+  if (cancels && !opensOverlay(state, word, route)) return typing.reset(takeBackMoves(state, word));
   if (countHeld(word) > 1 && press.key.type !== 'text' && isName(word)) return play(openPrompt(state, word, ''), press, route);
   if (word[0]?.move === undefined) return release(state, [...word, press], route);
   // The move was meant as one, and the name may begin after it.

@@ -6,9 +6,10 @@ import type { Lesson } from '../../lab/lesson/lesson.ts';
 import type { LessonRun } from '../../lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import { detectUserLanguage, type LessonLanguage } from '../../lab/lesson/text.ts';
-import { assertVoterCount } from '../../lab/scenario/cast.ts';
+import { assertClusterSize, assertVoterCount } from '../../lab/scenario/cast.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { ProgramFlags } from '../../ops/commands/program-commands.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings } from '../../ops/terminal/settings-file.ts';
 import type { LessonController } from '../terminal/options.ts';
@@ -22,6 +23,8 @@ const onOwnCluster = (name: string): string => `start it on a cluster of its own
 interface ActiveLesson {
   readonly run: LessonRun;
   readonly leaving: AbortController;
+  /** The size of the cluster before the lesson. */
+  readonly voters: number;
   /** Resolves when the lesson has ended and its faults are healed. */
   readonly over: Promise<void>;
 }
@@ -70,6 +73,7 @@ export class ConsoleLessonController implements LessonController {
     assertSuitable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     // A running lesson may have added a node, which leaves with it.
     if (this.#class === null) this.#assertSize(lesson);
+    else if (lesson.anySize !== true) assertClusterSize(this.#class.voters, lesson.nodes, 'the lesson', onOwnCluster(lesson.name));
     return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
   };
 
@@ -136,7 +140,8 @@ export class ConsoleLessonController implements LessonController {
       onShown: (shown) => this.#publish({ ...shown, ...(this.#onExercise && lesson.debug && { exercise: lesson.debug }) }),
       onProgress: (updated) => progress.save(lesson.name, updated),
     });
-    this.#class = { run, leaving, over: this.#runLesson(lesson, run, leaving.signal) };
+    const voters = listVoters(this.#driver.status()).length;
+    this.#class = { run, leaving, voters, over: this.#runLesson(lesson, run, leaving.signal) };
   }
 
   async #runLesson(lesson: Lesson, run: LessonRun, signal: AbortSignal): Promise<void> {
@@ -146,6 +151,7 @@ export class ConsoleLessonController implements LessonController {
     );
     this.#publish(null);
     await run.restoreCluster();
+    if (this.#class?.run === run) this.#class = null;
     if (!signal.aborted) this.#onOver(lesson, error);
   }
 

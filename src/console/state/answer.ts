@@ -1,6 +1,7 @@
 /** The last command of the command line. It stays below the view with its answer, and leaves the status line to the cluster. */
 
 import { measureTextWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { ERROR_MARK } from '../../ops/commands/failure.ts';
 import { slot } from './slot.ts';
 import type { State, TranscriptEntry } from './state.ts';
 
@@ -25,7 +26,9 @@ export function shownAnswer(state: State): TranscriptEntry | undefined {
 export function wrapAnswer(lines: readonly string[], columns: number): readonly string[] | null {
   if (lines.length > ANSWER_ROWS) return null;
   const room = columns - ANSWER_INDENT.length - 1;
-  const texts = lines.map((line, i) => sanitizeUntrustedText(i === 0 ? line : line.trimStart(), columns * (ANSWER_ROWS + 1)));
+  // A refusal names itself as one, and without the mark it fits into a row.
+  const plain = lines.map((line, i) => (i === 0 ? line.replace(`${ERROR_MARK}Refused`, 'Refused') : line.trimStart()));
+  const texts = plain.map((line) => sanitizeUntrustedText(line, columns * (ANSWER_ROWS + 1)));
   if (texts.every((text) => measureTextWidth(text) <= room)) return texts;
   const whole = texts.join(/[.!?]$/.test(texts[0] ?? '') ? ' ' : '; ');
   const rows = wrapTextByWord(whole, room, '');

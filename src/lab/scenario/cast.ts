@@ -17,7 +17,10 @@ export function assertVoterCount(status: ClusterStatus, count: number, what: str
   const { configuration } = status.nodes.find(({ id }) => id === status.leader)?.status ?? {};
   if (configuration !== undefined && configuration.outgoing.length > 0)
     throw new UsageError('a member change is in progress', { next: 'wait until it has ended; member ls shows it' });
-  const voters = listVoters(status).length;
+  assertClusterSize(listVoters(status).length, count, what, next);
+}
+
+export function assertClusterSize(voters: number, count: number, what: string, next: string): void {
   if (voters !== count)
     throw new UsageError(`${what} needs ${count} voting ${count === 1 ? 'node' : 'nodes'}, this cluster has ${voters}`, { next });
 }

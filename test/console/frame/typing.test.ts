@@ -101,6 +101,10 @@ describe('a command without its colon', () => {
     expect(state.flash?.text).toContain('Commands begin with :');
   });
 
+  it('is forgotten at Esc', () => {
+    expect(press(consoleState(), ['pu', 'escape'])).toMatchObject({ effects: [], state: { flash: null, overlay: null } });
+  });
+
   it('does not answer a question that opens meanwhile', () => {
     const consequence = { level: 1, text: 'stops writes' } as const;
     const asked = send(type(consoleState(), ['q']).state, {
@@ -139,6 +143,8 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['overview', ['k', 'f', 'i']],
     ['overview', ['f', 'k']],
     ['overview', ['f', 'escape']],
+    ['overview', ['f', 'i', 'escape']],
+    ['overview', ['l', 'l', 'enter']],
     ['overview', ['f', 'i', 'u']],
     ['overview', ['f', 'i', 'H']],
     ['overview', ['space', 'l', 'space', 'f', 'i']],
