@@ -24,7 +24,8 @@ export const openCommandLine = (state: State, text: string): State => show(state
 /** A typed command is added to the history; a command that a key runs is not. */
 export function runLine(state: State, line: string, where: Origin): State {
   const listed = addEntry(where === 'key' ? state : emit(state, { type: 'remember', line }), line);
-  const next = where === 'key' ? listed : lastAnswer.reset({ ...listed, flash: null }, { id: where === 'command' ? state.nextId : null });
+  const next =
+    where === 'key' ? listed : lastAnswer.reset({ ...listed, flash: null }, { id: where === 'command' ? state.nextId : null });
   return emit(next, { type: 'run-line', id: state.nextId, line, where, marked: state.marked, cursor: state.nodeCursor });
 }
 

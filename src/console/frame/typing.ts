@@ -111,7 +111,8 @@ const opensOverlay = (state: State, word: readonly Press[], route: Route): boole
 
 function hold(state: State, word: readonly Press[], press: Press, route: Route): State {
   const dueAt = press.at + TYPING_PAUSE_MS;
-  if (!isMoveKey(state, press.key) || opensOverlay(state, word, route)) return typing.set(state, { word: [...word, press], dueAt });
+  if (!isMoveKey(state, press.key) || opensOverlay(state, word, route))
+    return typing.set(state, { word: [...word, press], dueAt });
   const after = route(state, press.key) ?? state;
   return typing.set(after, { word: [...word, { ...press, move: { before: state, after } }], dueAt });
 }
@@ -141,7 +142,9 @@ function release(before: State, word: readonly Press[], route: Route): State {
   const state = typing.reset(takeBackMoves(before, unplayed));
   if (first === undefined) return state;
   const { stray } = rehearse(state, [first, ...rest], route);
-  if (stray !== null) return rest.length === 0 ? play(state, first, route) : dropLine(state, rest.at(-1) ?? first);
+  const last = rest.at(-1);
+  if (stray !== null)
+    return last === undefined ? play(state, first, route) : continueDropping(dropLine(state, first), last, route);
   const { state: next, isPending } = playLate(state, first, route);
   const [second] = rest;
   if (isPending && second !== undefined && second.at > first.at && !isMoveKey(next, second.key))

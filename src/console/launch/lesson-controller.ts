@@ -73,7 +73,8 @@ export class ConsoleLessonController implements LessonController {
     assertSuitable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     // A running lesson may have added a node, which leaves with it.
     if (this.#class === null) this.#assertSize(lesson);
-    else if (lesson.anySize !== true) assertClusterSize(this.#class.voters, lesson.nodes, 'the lesson', onOwnCluster(lesson.name));
+    else if (lesson.anySize !== true)
+      assertClusterSize(this.#class.voters, lesson.nodes, 'the lesson', onOwnCluster(lesson.name));
     return `may inject faults into ${this.#driver.status().name}, write and delete keys that begin with lesson:, and add and remove a member (raftkv-tui learn ${lesson.name} uses a cluster of its own)`;
   };
 

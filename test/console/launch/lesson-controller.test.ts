@@ -18,7 +18,10 @@ it('refuses a cluster of another size before it asks, also while another lesson 
   const driver = await openLocalCluster('default', { home });
   onTestFinished(() => driver.close());
   await driver.refresh(5_000);
-  const controller = new ConsoleLessonController({ io: { env: { XDG_STATE_HOME: home } }, flags: { lang: 'en' } } as never, driver);
+  const controller = new ConsoleLessonController(
+    { io: { env: { XDG_STATE_HOME: home } }, flags: { lang: 'en' } } as never,
+    driver,
+  );
   await controller.open('skip-list');
   onTestFinished(() => controller.leave());
   await expect(controller.preview('lesson', 'fencing-token')).rejects.toThrow('needs 3 voting nodes, this cluster has 1');
