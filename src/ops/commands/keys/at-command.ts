@@ -7,6 +7,7 @@ import { describeStaleness, explainFailureAt } from '../../explain/why-at-node.t
 import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, defineCommand } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { failedResult, failureOf } from '../failure.ts';
+import { flag } from '../flag.ts';
 import { type PreparedCommand, prepareCommand } from '../gate.ts';
 import { parseSingleNodeId } from '../node-set.ts';
 
@@ -20,6 +21,7 @@ export const AT_COMMAND = defineCommand({
     { name: 'node', kind: 'node', summary: 'the node', required: true },
     { name: 'command', kind: 'text', summary: 'a key command, such as put, get or del', required: true, rest: true },
   ],
+  flags: { consistency: flag.choice('the consistency of a read', ['linearizable', 'lease', 'stale']) },
   examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
   effect: 'changes',
   run: () => Promise.reject(new UsageError('at needs a node and a command', { next: 'write at n1 get KEY' })),
