@@ -38,14 +38,13 @@ function nextView(state: State, step: 1 | -1): State {
   return goTo(state, tabs.at((tabs.indexOf(tabOf(state)) + step) % tabs.length)?.id ?? state.view);
 }
 
-/** Esc undoes one thing: a filter, the selection, time travel, the notice, the view, or the last answer. */
+/** Esc undoes one thing: a filter, the selection, time travel, the notice, or the view and the last answer. */
 function goBack(state: State): State {
   const filter = viewOf(state).filters?.findLast((each) => each.get(state) !== '');
   if (filter !== undefined) return filter.set(state, '');
   if (state.marked.length > 0) return { ...state, marked: [] };
   if (state.moment !== null && !state.replay) return returnToLive(state);
-  if (state.flash !== null) return { ...state, flash: null };
-  return state.view === homeOf(state) ? lastAnswer.reset(state) : goTo(state, homeOf(state));
+  return state.flash === null ? goTo(lastAnswer.reset(state), homeOf(state)) : { ...state, flash: null };
 }
 
 /** Ctrl-C does the first that applies: close the overlay, clear typed text, stop commands, ask for a second press to quit. */
