@@ -265,7 +265,7 @@ export class PeerSide {
   }
 
   #createReplica(random: RandomSource, recovered: RecoveredNodeState): Replica {
-    const { loaded, host, log, opened, trace } = this.#context;
+    const { hooks, loaded, host, log, opened, trace } = this.#context;
     const { config } = loaded;
     const { files, probe, randomHex } = host;
     const divergence = readDivergenceFile(files, loaded.dataDir);
@@ -280,6 +280,7 @@ export class PeerSide {
       clock: opened.faults.clock,
       random: random.fork('raft'),
       logStore: opened.logStore,
+      countDiskOperations: () => opened.disk.completedOperations,
       snapshots: opened.snapshots,
       snapshotPolicy:
         config.snapshotEntries === undefined
@@ -310,8 +311,7 @@ export class PeerSide {
       },
       onSnapshotError: (error) => this.reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.reporter.onHistoryLost(error),
-      halted:
-        opened.ownDisk.halt ?? (this.#context.hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
+      halted: opened.ownDisk.halt ?? (hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
       onCommit: () => this.guard.committed(),
       onHalt: (halt) => this.#onHalt(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),

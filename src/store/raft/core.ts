@@ -216,6 +216,11 @@ export class RaftCore {
     this.#role.onPersisted();
   }
 
+  /** Notes that the disk has completed an operation, although it may not have finished a Ready. */
+  noteDiskProgress(now: Millis): void {
+    this.#state.durability.noteProgress(now);
+  }
+
   /** Appends a command to the leader's log. Its client gets no response before the entry is committed. */
   propose(now: Millis, time: WallClockTime, data: string): ProposalAppendResult {
     this.#advanceTo(now);

@@ -42,7 +42,9 @@ export class Durability {
   #handedState: HardState;
   #handedIndex: LogIndex;
   #pendingBytes = 0;
+  /** When the disk has last completed a batch, and when any operation. */
   #completedAt = Number.NEGATIVE_INFINITY;
+  #progressAt = Number.NEGATIVE_INFINITY;
   #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
@@ -76,12 +78,12 @@ export class Durability {
   }
 
   /**
-   * Time from which the disk counts as stuck if it completes no further write; Infinity if none is pending. A disk that completes
-   * writes is alive, so the time that a batch has waited for earlier ones does not count.
+   * Time from which the disk counts as stuck if it completes nothing more; Infinity if no write is pending. A disk that completes
+   * operations is alive, so the time that a batch has waited for earlier ones does not count.
    */
   get stalledFrom(): Millis {
     for (const { allowedMs, handedAt } of this.#pendingWrites)
-      if (allowedMs !== null) return asMillis(Math.max(handedAt, this.#completedAt) + allowedMs);
+      if (allowedMs !== null) return asMillis(Math.max(handedAt, this.#completedAt, this.#progressAt) + allowedMs);
     return NEVER;
   }
 
@@ -115,6 +117,13 @@ export class Durability {
     const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD));
     const allowedMs = batch === null ? null : periods * this.#stallMs;
     this.#pendingWrites.push({ seq, handedAt: now, allowedMs, bytes, hardState, through: lastIndex });
+  }
+
+  /** Notes a completed operation. It may concern another file, so such operations can keep one batch alive only for a while. */
+  noteProgress(now: Millis): void {
+    const startedAt = Math.max(this.oldestHandedAt ?? now, this.#completedAt);
+    const isOverdue = now - startedAt > MAX_STALL_PERIODS * this.#stallMs;
+    if (!isOverdue && this.#pendingBytes <= MAX_BACKLOG_BYTES) this.#progressAt = now;
   }
 
   /** Notes that Ready number `seq` is durable on disk. */

@@ -24,6 +24,8 @@ export interface ReplicaOptions extends CoreOptions {
   readonly recovered: RecoveredNodeState;
   readonly clock: ReplicaClock;
   readonly logStore: RaftLogStore;
+  /** Grows while the disk works. One batch may need many operations, as for a new segment. Default: only batches count. */
+  readonly countDiskOperations?: () => number;
   readonly snapshots: SnapshotStore;
   /** When this replica takes snapshots. Defaults are in base/limits.ts. */
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;

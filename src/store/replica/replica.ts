@@ -79,6 +79,7 @@ export class Replica {
   readonly #status = (): RaftStatus => this.coreStatus();
   #inbox: RaftCoreInput[] = [];
   #followsLeader = false;
+  #diskOperations = 0;
   /** The revision at the last call of `onChange`. */
   #announcedRevision: number;
   #cancelExpiry: CancelFunction | null = null;
@@ -156,6 +157,7 @@ export class Replica {
     if (this.#core.knownFeatures !== knownFeatures) this.#options.onFeatures?.(this.#core.knownFeatures);
     this.#calls.submitToCore(now);
     this.members.turn(now);
+    this.#noteDiskProgress(now);
     // The Raft core's timer is checked after the received messages, so that a late timer never starts an election although a
     // heartbeat has already arrived.
     if (this.#core.deadline <= now && this.#halted === null) this.#core.step(now, { type: 'tick' });
@@ -178,6 +180,14 @@ export class Replica {
     if (!this.#state.hasUnfinishedEntry) this.#serveReaders();
     if (this.#calls.afterTurn(now)) this.#turns.schedule();
     this.#prepareNextTurn();
+  }
+
+  #noteDiskProgress(now: Millis): void {
+    const { countDiskOperations, logStore } = this.#options;
+    const operations = countDiskOperations?.() ?? 0;
+    // The attempts to write to a full disk are no progress.
+    if (operations > this.#diskOperations && !logStore.isFull) this.#core.noteDiskProgress(now);
+    this.#diskOperations = operations;
   }
 
   #serveReaders(): void {

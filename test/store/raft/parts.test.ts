@@ -99,7 +99,14 @@ describe('durability', () => {
     expect(durability.stalledFrom).toBe(1_600);
   });
 
-  it('counts that time while the backlog is too large to keep in memory', () => {
+  it('lets other operations of the disk extend the time of a write, up to a bound', () => {
+    const durability = new Durability(START, at(0), 1_000);
+    durability.handOut(1, now, batchTo(1), at(1));
+    for (let ms = 500; ms < 60_000; ms += 500) durability.noteProgress(asMillis(ms));
+    expect(durability.stalledFrom).toBe(11_000);
+  });
+
+  it('counts the wait for earlier writes while the backlog is too large to keep in memory', () => {
     const durability = new Durability(START, at(0), 1_000);
     const data = 'x'.repeat(1_024 * 1_024);
     for (let seq = 1; seq <= 100; seq += 1) {

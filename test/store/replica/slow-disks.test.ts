@@ -22,6 +22,15 @@ it.each([1, 3])('keeps its leader under steady writes while each disk operation 
   ),
 );
 
+it('keeps its leader on slow disks while the log gets a format mark and a new segment', () =>
+  onLinks(null, async ({ kv, cluster, errors }) => {
+    const { elections } = cluster;
+    for (const { disk } of cluster.voters) disk.slow([300, 300]);
+    const options = { deadlineMs: 20_000 };
+    await Promise.all(Array.from({ length: 10 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(30_000), options)));
+    expect([cluster.elections, errors]).toEqual([elections, []]);
+  }));
+
 it('lets an only voter serve reads while its disk hangs, and finish the write afterwards', () =>
   onLinks(
     null,

@@ -14,6 +14,8 @@ export class ClosableDisk implements Disk {
   #running = 0;
   #isClosed = false;
   #onIdle: (() => void) | null = null;
+  /** The writes, syncs, creations and renames that have succeeded. A disk that hangs may still serve reads from its cache. */
+  completedOperations = 0;
 
   constructor(inner: Disk) {
     this.#inner = inner;
@@ -39,7 +41,7 @@ export class ClosableDisk implements Disk {
   }
 
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
-    this.#run(done, (end) => this.#inner.create(path, this.#wrapOnOpen(end)));
+    this.#run(this.#counted(done), (end) => this.#inner.create(path, this.#wrapOnOpen(end)));
   }
 
   open(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
@@ -55,7 +57,7 @@ export class ClosableDisk implements Disk {
   }
 
   rename(from: string, to: string, done: ErrorFirstCallback): void {
-    this.#run(done, (end) => this.#inner.rename(from, to, end));
+    this.#run(this.#counted(done), (end) => this.#inner.rename(from, to, end));
   }
 
   unlink(path: string, done: ErrorFirstCallback): void {
@@ -67,7 +69,7 @@ export class ClosableDisk implements Disk {
   }
 
   syncDir(path: string, done: ErrorFirstCallback): void {
-    this.#run(done, (end) => this.#inner.syncDir(path, end));
+    this.#run(this.#counted(done), (end) => this.#inner.syncDir(path, end));
   }
 
   #wrapOnOpen(done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
@@ -81,16 +83,23 @@ export class ClosableDisk implements Disk {
     this.#openFiles.add(file);
     return {
       path: file.path,
-      write: (bytes, at, done) => this.#run(done, (end) => file.write(bytes, at, end)),
-      writeDurably: (bytes, at, done) => this.#run(done, (end) => file.writeDurably(bytes, at, end)),
+      write: (bytes, at, done) => this.#run(this.#counted(done), (end) => file.write(bytes, at, end)),
+      writeDurably: (bytes, at, done) => this.#run(this.#counted(done), (end) => file.writeDurably(bytes, at, end)),
       read: (at, count, done, room) => this.#run(done, (end) => file.read(at, count, end, room)),
-      sync: (done) => this.#run(done, (end) => file.sync(end)),
+      sync: (done) => this.#run(this.#counted(done), (end) => file.sync(end)),
       truncate: (sizeBytes, done) => this.#run(done, (end) => file.truncate(sizeBytes, end)),
       close: (done) =>
         this.#run(done, (end) => {
           this.#openFiles.delete(file);
           file.close(end);
         }),
+    };
+  }
+
+  #counted<Result extends [Error | null, ...unknown[]]>(done: (...result: Result) => void): (...result: Result) => void {
+    return (...result) => {
+      if (result[0] === null) this.completedOperations += 1;
+      done(...result);
     };
   }
 

@@ -35,7 +35,7 @@ export const RECOVERY_JOURNAL = '.recover.json';
 export interface NodeStorageHandles {
   readonly folder: ClaimedFolder;
   /** Lies below the injected faults. The node's parts use `faults.disk`. */
-  readonly disk: Pick<ClosableDisk, 'close'>;
+  readonly disk: Pick<ClosableDisk, 'close' | 'completedOperations'>;
   readonly faults: NodeFaultInjector;
   readonly logStore: RaftLogStore;
   readonly snapshots: SnapshotStore;
