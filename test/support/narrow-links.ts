@@ -5,7 +5,9 @@ import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../src/client/cluster-client.ts';
 import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
 import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
+import { simUrlOf } from '../../src/lab/sim/machine/node-settings.ts';
 
 export interface World {
   readonly kv: ClusterClient;
@@ -40,6 +42,7 @@ export async function onLinks(
   };
   const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
   const cluster = new SimCluster({ random, ...timing, nodes, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  cluster.network.frameBytesPerMs = bytesPerMs;
   const machine = new ClientMachine(cluster, 'client', random.fork('client'));
   const errors: string[] = [];
   const noteError = (error: unknown): never => {
@@ -72,6 +75,47 @@ export async function onLinks(
   });
   expect(await cluster.queue.advance(60_000, () => hasEnded), 'the test ends').toBe(true);
   await ended;
+}
+
+/** Returns a function that connects a client which can reach only this follower. */
+export function throughFollower({ connect, followers, leader, machine }: World): World['connect'] {
+  machine.blockedNode = leader.id;
+  const endpoints = machine.endpoints.filter(({ id }) => id === followers[0]?.id);
+  return (options) => connect({ ...options, endpoints });
+}
+
+/** Starts a put at each interval. Resolves with their outcomes: `ok` or the kind of the error. */
+export async function putSteadily(
+  kv: ClusterClient,
+  pause: World['pause'],
+  { count = 0, everyMs = 0, value = '' },
+): Promise<readonly string[]> {
+  const puts: Promise<string>[] = [];
+  for (let at = 0; at < count; at += 1) {
+    puts.push(
+      kv.put(`k${at}`, value).then(
+        () => 'ok',
+        ({ kind }: RpcError) => kind,
+      ),
+    );
+    await pause(everyMs);
+  }
+  return Promise.all(puts);
+}
+
+/** Sends the puts at once to one node, and repeats none. Resolves with the number that were stored. */
+export async function putBurst({ machine }: World, { id }: SimNode, count: number, valueBytes: number): Promise<number> {
+  const connection = await machine.dial({
+    url: simUrlOf(id),
+    token: SIM_TOKENS.client,
+    ca: null,
+    timeoutMs: 1_000,
+    onNotification: () => {},
+    onClose: () => {},
+  });
+  const value = 'x'.repeat(valueBytes);
+  const puts = Array.from({ length: count }, (_, at) => connection.request('kv.put', { key: `k${at}`, value }, 6_000));
+  return (await Promise.allSettled(puts)).filter(({ status }) => status === 'fulfilled').length;
 }
 
 /** Keeps `inFlight` puts of 100 ms each on their way. Returns a function that counts the completed ones. */

@@ -4,7 +4,16 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import { IMPORT_START_POSITION } from '../../../src/ops/transfer/checkpoint.ts';
 import { Importer } from '../../../src/ops/transfer/importer.ts';
 
-import { BYTES_PER_MS, keepWriting, lastIndexOf, onLinks, valueFor } from '../../support/narrow-links.ts';
+import {
+  BYTES_PER_MS,
+  keepWriting,
+  lastIndexOf,
+  onLinks,
+  putSteadily,
+  throughFollower,
+  valueFor,
+} from '../../support/narrow-links.ts';
+import { searchCases } from '../../support/search-size.ts';
 
 describe('while a large entry crosses a narrow link', () => {
   it('the leader stays, and a read waits for an answer that follows the entry', () =>
@@ -96,6 +105,20 @@ it('keeps narrow links busy under three times their load, and refuses most of th
     const refused = errors.filter((kind) => kind === 'OVERLOADED').length;
     expect(leader.parts?.status().overloads).toEqual({ links: { refused, refusedLately: refused } });
   }));
+
+it.each(searchCases([1, 2, 100], [1]))(
+  "keeps narrow links busy under three times their load, through a follower whose link has %i times the leader's speed",
+  (factor) =>
+    onLinks(BYTES_PER_MS, async (world) => {
+      const { cluster, pause } = world;
+      const { elections } = cluster;
+      cluster.network.frameBytesPerMs = factor * BYTES_PER_MS;
+      const outcomes = await putSteadily(throughFollower(world)(), pause, { count: 300, everyMs: 50, value: valueFor(150) });
+      // The links carry 100 of these writes while the load lasts.
+      expect(outcomes.filter((outcome) => outcome === 'ok').length).toBeGreaterThan(90);
+      expect(cluster.elections).toBe(elections);
+    }),
+);
 
 describe('beside a client that fills the links and has a long deadline', () => {
   it.each([

@@ -11,7 +11,7 @@ import { type Distances, delayOf, sendTimeOf } from './distances.ts';
 import type { EventQueue } from './event-queue.ts';
 import type { SimFlights } from './flights.ts';
 import { SimPorts } from './sim-ports.ts';
-import type { SimCarrier, SimLink, SimSocket } from './sim-socket.ts';
+import type { SimCarrier, SimLink, SimSocket, SimStream } from './sim-socket.ts';
 
 export interface SimNetworkOptions {
   readonly queue: EventQueue;
@@ -46,6 +46,8 @@ export class SimNetwork implements SimCarrier {
   readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
+  /** The capacity of each connection between distant nodes for frames other than Raft messages, such as forwarded writes. */
+  frameBytesPerMs: number | null = null;
   /** A machine whose frames take no time, since its owner delays them itself. */
   instantMachine: string | null = null;
   onPeerFrame: SimCarrier['onPeerFrame'] = () => {};
@@ -71,7 +73,17 @@ export class SimNetwork implements SimCarrier {
     return link;
   }
 
-  transmit(link: SimLink, arrive: () => void): void {
+  transmit(link: SimLink, arrive: () => void, stream?: SimStream, bytes = 0): void {
+    const { queue } = this.#options;
+    if (this.frameBytesPerMs === null || stream === undefined || link.distanceMs === 0) {
+      this.#transmitNow(link, arrive);
+      return;
+    }
+    stream.sentAt = Math.max(queue.now, stream.sentAt + GAP_MS) + bytes / this.frameBytesPerMs;
+    queue.after(stream.sentAt - queue.now, () => this.#transmitNow(link, arrive));
+  }
+
+  #transmitNow(link: SimLink, arrive: () => void): void {
     this.framesInTransit += 1;
     const isInstant = link.from === this.instantMachine || link.to === this.instantMachine;
     const latencyMs = isInstant ? 0 : drawMs(this.#frameRandom, this.#options.latencyMs);

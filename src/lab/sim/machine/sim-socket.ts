@@ -19,12 +19,18 @@ export interface SimLink {
   readonly backlog: (() => void)[];
 }
 
+/** The frames of one connection in one direction. */
+export interface SimStream {
+  /** When the last frame has left its sender. */
+  sentAt: number;
+}
+
 /** What sockets need of the network. */
 export interface SimCarrier {
   dropUnsent(link: SimLink): void;
   link(from: string, to: string): SimLink;
   /** Calls `arrive` when a frame has crossed the link. */
-  transmit(link: SimLink, arrive: () => void): void;
+  transmit(link: SimLink, arrive: () => void, stream?: SimStream, bytes?: number): void;
   carry(message: RaftMessage, sender: SimSocket): void;
   /** Called when a node reads a frame of a peer that is not a Raft message. */
   onPeerFrame(link: SimLink, text: string): void;
@@ -57,6 +63,7 @@ export class SimSocket implements FrameSocket {
   owner: SimProcess | null = null;
   other: SimSocket = this;
   readonly #network: SimCarrier;
+  readonly #stream: SimStream = { sentAt: Number.NEGATIVE_INFINITY };
   readonly #listeners = new Map<string, Listener[]>();
   #receiveMessage: ((message: RaftMessage) => void) | null = null;
   /** Frames that have arrived while reading is paused; null if it is not. */
@@ -95,7 +102,7 @@ export class SimSocket implements FrameSocket {
     this.transmit((receiver) => {
       if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open) this.#network.onPeerFrame(this.link, text);
       receiver.#emit('message', Buffer.from(text), false);
-    });
+    }, text.length);
   }
 
   ping(text = ''): void {
@@ -152,13 +159,14 @@ export class SimSocket implements FrameSocket {
   }
 
   /** Runs `frame` in the process at the other end, after all that was sent before. */
-  transmit(frame: Frame): void {
+  transmit(frame: Frame, bytes = 0): void {
     const { other } = this;
-    this.#network.transmit(this.link, () => {
+    const arrive = (): void => {
       if (this.#closedBy === 'power-loss') return;
       other.noteArrival();
       other.owner?.enter(() => other.#read(frame));
-    });
+    };
+    this.#network.transmit(this.link, arrive, this.#stream, bytes);
   }
 
   /** Called when anything reaches the machine of this end. A machine that does not know the connection resets it. */
@@ -181,7 +189,7 @@ export class SimSocket implements FrameSocket {
 
   #hangUp(): void {
     const { other } = this;
-    this.#network.transmit(this.link, () => other.owner?.enter(() => other.end()));
+    this.#network.transmit(this.link, () => other.owner?.enter(() => other.end()), this.#stream);
   }
 
   #read(frame: Frame): void {

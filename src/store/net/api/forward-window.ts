@@ -1,23 +1,22 @@
 /**
- * Limits the large writes that a follower has forwarded without a response to about a second of transfer. On a narrow link, more
+ * Limits the large writes that are on their way from a follower to the leader to about a second of transfer. On a narrow link, more
  * of them would wait in the socket until their callers have given up, and every other forwarded call would wait behind them. Here
- * their writers take turns, and they can still be refused with a definite outcome. All sizes are in UTF-16 units.
+ * their writers take turns, and they can still be refused with a definite outcome. `TransitMeter` says when there is room.
+ * All sizes are in UTF-16 units.
  */
 import type { Clock } from '../../../base/clock.ts';
-import { LIMITS } from '../../../base/limits.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
-import { RecentRate } from '../../../base/recent-rate.ts';
 import { FairOrder } from '../../replica/fair-order.ts';
+import { type SendMarker, TransitMeter } from './transit-meter.ts';
 
 /** Smaller writes are limited by their number, like all calls of a connection. */
 export const LARGE_UNITS = 1_024;
-const MIN_WINDOW_UNITS = 64 * 1_024;
-/** Half of what a node reads from one connection, so that reads and keep-alives still pass. */
-const MAX_WINDOW_UNITS = LIMITS.inflightPerConnectionBytes / 2;
 /** Writers that have nothing in a full window may exceed it by this much together. Its writes may wait long at the leader. */
 const RESERVE_UNITS = 32 * 1_024;
 /** The rest of a write's time is left for the way to the leader, and for its replication. */
 const WAIT_SHARE = 1 / 3;
+/** The rest of a write's time is left for the leader's queue, the disks and the response. */
+const TRANSFER_SHARE = 3 / 4;
 
 export interface ForwardedWrite {
   /** The writes of one writer keep their order, and share its turns. */
@@ -26,7 +25,8 @@ export interface ForwardedWrite {
   readonly deadline: number;
   /** Whether the leader refuses it unless an earlier write has arrived. */
   readonly followsOthers: boolean;
-  readonly send: () => Promise<unknown>;
+  /** `transferMs` is how long the write will probably take to reach the leader. */
+  readonly send: (transferMs: number) => Promise<unknown>;
 }
 
 interface WaitingWrite extends ForwardedWrite {
@@ -37,21 +37,18 @@ interface WaitingWrite extends ForwardedWrite {
 export class ForwardWindow {
   readonly #clock: Clock;
   readonly #overloads: OverloadCounter;
-  readonly #completed: RecentRate;
+  readonly #transit: TransitMeter;
   /** The queue of each writer that has one. */
   readonly #waiting = new Map<object, Set<WaitingWrite>>();
   readonly #unitsByWriter = new WeakMap<object, number>();
   /** Null from the time when all writes are answered until one has to wait. */
   #turns: FairOrder | null = null;
-  /** The speeds of the last two large transfers. One slow transfer may be a pause of a busy machine. */
-  #msPerUnit: readonly [number, number] = [0, 0];
-  #units = 0;
   #reservedUnits = 0;
 
-  constructor(clock: Clock, overloads: OverloadCounter) {
+  constructor(clock: Clock, overloads: OverloadCounter, sendMarker: SendMarker) {
     this.#overloads = overloads;
     this.#clock = clock;
-    this.#completed = new RecentRate(clock.now());
+    this.#transit = new TransitMeter(clock, sendMarker, () => this.#startWaiting());
   }
 
   /** Sends the write when it is its turn. */
@@ -80,18 +77,18 @@ export class ForwardWindow {
 
   /** No write waits while this is true. */
   get #hasRoom(): boolean {
-    return this.#units < Math.min(MIN_WINDOW_UNITS + this.#completed.perSecond, MAX_WINDOW_UNITS);
+    return this.#transit.hasRoom;
   }
 
   /** Sends the write if it needs no turn, and returns null otherwise. */
   #overtake(write: ForwardedWrite): Promise<unknown> | null {
     const { send, units, writer } = write;
-    if (units < LARGE_UNITS) return send();
+    if (units < LARGE_UNITS) return send(this.#transit.transferMs(units));
     if (this.#unitsByWriter.get(writer) || this.#reservedUnits + units > RESERVE_UNITS) return null;
     this.#turns?.appended(writer, units);
     this.#reservedUnits += units;
     this.#count(writer, units);
-    return send().finally(() => {
+    return send(this.#transit.transferMs(units)).finally(() => {
       this.#reservedUnits -= units;
       this.#count(writer, -units);
     });
@@ -106,24 +103,19 @@ export class ForwardWindow {
   }
 
   async #send({ send, units, writer }: ForwardedWrite): Promise<unknown> {
-    if (units < LARGE_UNITS) return send();
-    const sentAt = this.#clock.now();
-    // The average falls after an idle time.
-    if (this.#units === 0) this.#completed.add(sentAt, 0);
+    const response = send(this.#transit.transferMs(units));
+    if (units < LARGE_UNITS) return response;
     this.#turns?.appended(writer, units);
     this.#count(writer, units);
-    this.#units += units;
-    const windowUnits = this.#units;
-    let completedUnits = 0;
+    const sent = this.#transit.sent(units);
+    let hasSucceeded = false;
     try {
-      const result = await send();
-      completedUnits = units;
-      if (windowUnits >= MIN_WINDOW_UNITS) this.#msPerUnit = [this.#msPerUnit[1], (this.#clock.now() - sentAt) / windowUnits];
+      const result = await response;
+      hasSucceeded = true;
       return result;
     } finally {
-      this.#completed.add(this.#clock.now(), completedUnits);
+      this.#transit.answered(sent, hasSucceeded);
       this.#count(writer, -units);
-      this.#units -= units;
       this.#startWaiting();
     }
   }
@@ -137,7 +129,7 @@ export class ForwardWindow {
       else write.settle(this.#send(write));
       this.#letOvertake(write.writer);
     }
-    if (this.#units === 0) this.#turns = null;
+    if (this.#transit.isIdle) this.#turns = null;
   }
 
   /** The writes that follow it would cross the link in vain, and its retry would wait behind them. */
@@ -152,7 +144,7 @@ export class ForwardWindow {
 
   /** Such a write would use up its writer's turn in vain. A write that need not wait is never refused. */
   #isTooLate({ deadline, units }: ForwardedWrite): boolean {
-    return (this.#units + units) * Math.min(...this.#msPerUnit) > deadline - this.#clock.now();
+    return this.#transit.replicationMs(units) > TRANSFER_SHARE * (deadline - this.#clock.now());
   }
 
   #count(writer: object, units: number): void {

@@ -92,10 +92,12 @@ export class Forwarder {
     const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
     await sleep(clock, delayOf(there));
     const leftMs = (): number => Math.max(1, until - clock.now());
-    const sendWrite = (): Promise<unknown> => {
+    const sendWrite = (transferMs: number): Promise<unknown> => {
       if (call.state === 'withdrawn') return Promise.reject(new RpcError('NO_QUORUM'));
       call.state = 'sent';
-      return socket.request(method, { ...params, deadlineMs: Math.floor(leftMs()) }, leftMs());
+      // The leader counts from the write's arrival, and would keep it in its queue until the caller has given up.
+      const leaderMs = Math.max(1, leftMs() / 2, leftMs() - transferMs);
+      return socket.request(method, { ...params, deadlineMs: Math.floor(leaderMs) }, leftMs());
     };
     const reply =
       writer === undefined
@@ -123,7 +125,8 @@ export class Forwarder {
   }
 
   #windowOf(socket: RpcSocket): ForwardWindow {
-    const window = this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock, this.#overloads);
+    const window =
+      this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock, this.#overloads, (onRead) => socket.sendMarker(onRead));
     this.#windows.set(socket, window);
     return window;
   }

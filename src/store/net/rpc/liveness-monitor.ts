@@ -6,6 +6,8 @@ import { connectionFeatures } from './connection-features.ts';
 const MAX_MISSED_PINGS = 2;
 /** Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood. */
 const PINGS_PER_ROUND = 256;
+/** Far below that, since the rounds of the two ends are not aligned, and a busy end's round can be late. */
+const MARKERS_PER_ROUND = PINGS_PER_ROUND / 4;
 /** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
 const WEIGHT = 1 / 8;
 const CUT_POLL_MS = 50;
@@ -43,7 +45,9 @@ export class LivenessMonitor {
   #unanswered = 0;
   #pings = 0;
   /** The pings without a pong, oldest first. One at a time is timed, so that a stall counts as one late round trip. */
-  readonly #pending: { readonly text: string; readonly sentAt: number | null }[] = [];
+  readonly #pending: { readonly text: string; readonly sentAt: number | null; readonly onRead?: () => void }[] = [];
+  #sentMarkers = 0;
+  #markersInRound = 0;
   #pingedAt = 0;
   #rttMs: number | null = null;
   #cancelHeldPing: CancelTimer | undefined;
@@ -76,6 +80,17 @@ export class LivenessMonitor {
     if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs) this.#ping();
   };
 
+  /** Sends a numbered ping, and calls `onRead` at its pong. Returns false if the connection is closed or has had too many. */
+  sendMarker(onRead: () => void): boolean {
+    if (this.#socket.readyState !== this.#socket.OPEN || this.#markersInRound >= MARKERS_PER_ROUND) return false;
+    this.#markersInRound += 1;
+    this.#sentMarkers += 1;
+    const text = `marker ${this.#sentMarkers}`;
+    this.#pending.push({ text, sentAt: null, onRead });
+    this.#socket.ping(text);
+    return true;
+  }
+
   stop(): void {
     this.#cancelRounds?.();
     this.#cancelHeldPing?.();
@@ -93,6 +108,7 @@ export class LivenessMonitor {
   #round(): void {
     this.#arm();
     this.#pings = 0;
+    this.#markersInRound = 0;
     if (this.#options.paused()) return;
     if (this.#heard) this.#unanswered = 0;
     if (this.#unanswered >= MAX_MISSED_PINGS) {
@@ -132,6 +148,7 @@ export class LivenessMonitor {
   #pong(text: string): void {
     this.heard();
     const answered = this.#pending.splice(0, this.#pending.findIndex((ping) => ping.text === text) + 1);
+    for (const { onRead } of answered) onRead?.();
     const sentAt = answered.at(-1)?.sentAt ?? null;
     if (sentAt === null) return;
     const took = this.#options.clock.now() - sentAt;

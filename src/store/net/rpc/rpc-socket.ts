@@ -159,6 +159,12 @@ export class RpcSocket {
     return this.#send(JSON.stringify({ jsonrpc: '2.0', method, params }), false);
   }
 
+  /** Calls `onRead` once the other end has read all that was sent so far. Returns false if no marker can be sent now. */
+  sendMarker(onRead: () => void): boolean {
+    this.#writer.flush();
+    return this.#liveness.sendMarker(onRead);
+  }
+
   /** Calls `listener` once when the connection has closed, or immediately if it is already closed. */
   whenClosed(listener: () => void): void {
     if (this.#socket.readyState === this.#socket.CLOSED) listener();

@@ -9,11 +9,19 @@ const [bulk, other, third] = [{}, {}, {}];
 
 let window: ForwardWindow;
 let events: string[];
+let transferMs: number;
+let markers: number;
 
 beforeEach(() => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  window = new ForwardWindow(realClock, new OverloadCounter(realClock));
+  transferMs = RESPONSE_MS - 1;
+  markers = 0;
+  window = new ForwardWindow(realClock, new OverloadCounter(realClock), (onRead) => {
+    markers += 1;
+    realClock.after(transferMs, onRead);
+    return true;
+  });
   events = [];
 });
 
@@ -33,6 +41,14 @@ it('lets writers take turns, each in its own order', async () => {
   await vi.runAllTimersAsync();
   expect(events.indexOf('b1')).toBeLessThan(events.indexOf('a3'));
   expect(events.toSorted((one, next) => one.charCodeAt(0) - next.charCodeAt(0))).toEqual(['a1', 'a2', 'a3', 'a4', 'b1', 'b2']);
+});
+
+it('sends more as soon as writes have reached the leader, with few markers, and up to 4 MiB without a response', async () => {
+  transferMs = 1;
+  for (let count = 0; count < 200; count += 1) write(bulk, 'a', 32 * 1_024);
+  await vi.advanceTimersByTimeAsync(20);
+  expect(events).toHaveLength(128);
+  expect(markers).toBeLessThan(25);
 });
 
 it('lets each other writer pass a full window with one write, as far as the reserve lasts', () => {

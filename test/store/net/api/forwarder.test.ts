@@ -31,8 +31,9 @@ it('limits the wait for a connection, which later calls share, however long the 
   expect(timeouts).toEqual([LIMITS.handshakeMs]);
 });
 
-describe('while the leader has not answered a large forwarded write', () => {
-  const LARGE = 'x'.repeat(300_000);
+describe('while the leader has not answered 4 MiB of forwarded writes', () => {
+  const LARGE = 'x'.repeat(900_000);
+  const FIRST = ['1', '2', '3', '4', '5'];
 
   async function block() {
     const [leader, follower] = await Promise.all([FakeNode.start({ id: 'n1' }), FakeNode.start({ id: 'n2' })]);
@@ -41,13 +42,15 @@ describe('while the leader has not answered a large forwarded write', () => {
     follower.service.known = service.known;
     const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     service.intercept = async () => {
-      service.intercept = null;
-      arrived.resolve();
+      if (service.proposed.length === FIRST.length) {
+        service.intercept = null;
+        arrived.resolve();
+      }
       await released.promise;
       throw new RpcError('STORAGE_FULL');
     };
     const [bulk, other] = await Promise.all([follower.client(), follower.client()]);
-    bulk.request('kv.put', { key: 'first', value: LARGE }).catch(() => {});
+    for (const key of FIRST) bulk.request('kv.put', { key, value: LARGE, deadlineMs: 60_000 }).catch(() => {});
     await arrived.promise;
     return {
       bulk,
@@ -68,7 +71,7 @@ describe('while the leader has not answered a large forwarded write', () => {
     await other.request('kv.put', { key: 'other', value: '' });
     release();
     await Promise.all(waiting);
-    expect(keys()).toEqual(['first', 'other', 'large', 'small', 'batch']);
+    expect(keys()).toEqual([...FIRST, 'other', 'large', 'small', 'batch']);
   });
 
   it('the next one is refused before its deadline, and is never sent', async () => {
@@ -78,6 +81,6 @@ describe('while the leader has not answered a large forwarded write', () => {
     await bulk.request('kv.put', { key: 'small', value: '' });
     release();
     await bulk.request('kv.put', { key: 'last', value: LARGE });
-    expect(keys()).toEqual(['first', 'small', 'last']);
+    expect(keys()).toEqual([...FIRST, 'small', 'last']);
   });
 });

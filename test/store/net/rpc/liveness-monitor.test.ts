@@ -30,6 +30,27 @@ function watched(measures: boolean, leastMs?: () => number) {
   return { liveness, onDead, onPart, round, socket, stream };
 }
 
+describe('a marker', () => {
+  it('is confirmed only by its own pong or that of a later marker', () => {
+    const { liveness, socket } = watched(false);
+    const read: number[] = [];
+    for (const number of [1, 2, 3]) liveness.sendMarker(() => read.push(number));
+    socket.emit('pong', Buffer.alloc(0));
+    expect(read).toEqual([]);
+    socket.emit('pong', Buffer.from(socket.ping.mock.calls.at(-2)?.[0]));
+    expect(read).toEqual([1, 2]);
+    liveness.stop();
+  });
+
+  it('is not sent so often that the other end sees a flood of pings', () => {
+    const { liveness, round } = watched(false);
+    expect(Array.from({ length: 300 }, () => liveness.sendMarker(() => {})).filter(Boolean)).toHaveLength(64);
+    round();
+    expect(liveness.sendMarker(() => {})).toBe(true);
+    liveness.stop();
+  });
+});
+
 describe('a sign of life', () => {
   it('is asked for in every round where round trips are measured', () => {
     const { liveness, round } = watched(true);
