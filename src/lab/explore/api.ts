@@ -32,7 +32,7 @@ export interface ExploreOptions {
   readonly maxRuns?: number;
   /** The virtual time that the test may take. A run with faults may take this much longer. Default 60,000. */
   readonly timeoutMs?: number;
-  /** The length of a pause or a cut-off. Default: 2 s more than the program's longest lease, from 6 s to 62 s. */
+  /** The length of a pause or a cut-off. Default: at least 6 s, and past the program's leases and the timers of the run. */
   readonly outageMs?: number;
   /** Where to save a failure for `raftkv-tui debug`; false saves none. Default: a new temporary file. */
   readonly file?: string | false;
@@ -49,13 +49,20 @@ export interface ExploreResult {
   readonly combinations: number;
   /** The kinds of fault that fit a place, but were never tried there. Only a limit that you have set leaves any. */
   readonly untried: readonly { readonly place: string; readonly kinds: readonly string[] }[];
+  /** The sentences of the summary about programs that were spared, faults that were cut short and places that were left out. */
+  readonly omissions: readonly string[];
   /** False if `budgetMs` or `maxRuns` has cut the search short. */
   readonly isComplete: boolean;
   readonly summary: string;
 }
 
 export interface SpawnOptions {
-  /** Whether `main` is called again after a crash. Default true. */
+  /**
+   * Marks a program that continues to work after `main` has returned. It is crashed then too. As under a supervisor, it is also
+   * started again after an error of the store, or an exit with a code other than 0. Default false.
+   */
+  readonly service?: boolean;
+  /** Whether `main` is called again after a crash, or after the error of a service. Default true. */
   readonly restart?: boolean;
   /** The default deadline of the program's client. Default 5,000. */
   readonly defaultDeadlineMs?: number;
@@ -64,7 +71,7 @@ export interface SpawnOptions {
 export interface WorldOf<Client> {
   /**
    * Starts one process of the application, with a client of its own. Faults hit only such programs. Resolves with the result of
-   * `main`, or with undefined if a fault has ended the program, through an error of the store or a crash without a restart.
+   * `main`, or with undefined if an error of the store, `process.exit` or a crash has ended the program without a restart.
    */
   spawn<T>(name: string, main: (client: Client) => T | Promise<T>, options?: SpawnOptions): Promise<T | undefined>;
   /** The test's own client, to prepare and check the keys. No fault is aimed at it. */

@@ -7,11 +7,18 @@ const MARKS = ['untried', 'passed', 'gave-up', 'failed'] as const;
 export type Mark = (typeof MARKS)[number];
 
 const MAX_NAMED_PLACES = 20;
+const MAX_PLACES_IN_SENTENCE = 3;
 
 export interface PlaceCoverage {
   readonly place: string;
   /** Has only the kinds that fit the place. */
   readonly faults: Readonly<Partial<Record<FaultKind, Mark>>>;
+}
+
+/** Names the first few places. They may contain commas. */
+export function listPlaces(places: readonly string[]): string {
+  const more = places.length - MAX_PLACES_IN_SENTENCE;
+  return [...places.slice(0, MAX_PLACES_IN_SENTENCE), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
 }
 
 /** The table of places and kinds of fault, with what the search has found for each pair. */

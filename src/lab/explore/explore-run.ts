@@ -11,9 +11,10 @@ import type { SpawnOptions, WorldOf } from './api.ts';
 import { describeError } from './call-text.ts';
 import { FaultInjector, RESTART_MS } from './fault-injector.ts';
 import { FaultSchedule } from './fault-schedule.ts';
-import { type Fault, PROGRAM_NAME } from './faults.ts';
+import { type Fault, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { currentProgram, replaceGlobals } from './globals.ts';
 import type { Journal, Row } from './journal.ts';
+import { MIRROR_ADVICE } from './mirror-errors.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
 import { watchRealIo } from './real-io.ts';
 import { RejectionCatcher } from './rejection-catcher.ts';
@@ -36,6 +37,9 @@ const FOREVER = { ms: 30_000, calls: 200 };
 export const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
 const STORE = 'store';
+const TOO_MANY_CALLS = `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`;
+
+type ProgramHooks = Pick<ProgramHost, 'faults' | 'onError' | 'onCrash' | 'onExit' | 'defaultDeadlineMs' | 'isService'>;
 
 export interface RunSetting {
   readonly test: (world: WorldOf<ClusterClient>) => unknown;
@@ -46,7 +50,7 @@ export interface RunSetting {
 }
 
 export type RunFailure =
-  | { readonly type: 'error'; readonly error: unknown; readonly program: string }
+  | { readonly type: 'error'; readonly error: unknown; readonly program: string; readonly advice?: string }
   /** `waits` has a sentence for each program that has not finished. */
   | { readonly type: 'stuck' | 'real-io' | 'not-awaited'; readonly reason: string; readonly waits: readonly string[] };
 
@@ -56,6 +60,12 @@ export interface RunResult extends Journal {
   readonly elapsedMs: number;
   /** The programs whose `main` had not returned when the run ended. */
   readonly unfinished: readonly string[];
+  /** The programs that have made calls after their `main` had returned, and are not marked as services. */
+  readonly spared: readonly string[];
+  /** The programs that have sent no request. */
+  readonly idle: readonly string[];
+  /** The last code of each program that has called `process.exit`. */
+  readonly exitCodes: ReadonlyMap<string, number>;
   /** A sentence for each program that has started real I/O, in a run that looks for it. */
   readonly realIo: readonly string[];
   /** A virtual timer or clock that the test has replaced. */
@@ -75,8 +85,15 @@ export class ExploreRun {
   readonly #schedule: FaultSchedule;
   /** The newest process of each name. */
   readonly #programs = new Map<string, Program>();
-  readonly #crashed: Program[] = [];
+  /** The earlier processes of the programs that were started again. */
+  readonly #replaced: Program[] = [];
+  readonly #restarting = new Set<string>();
+  readonly #exitCodes = new Map<string, number>();
   readonly #callCounts = new Map<string, number>();
+  /** The length of the run's fault if that is not the usual one, or 0. */
+  readonly #resizedMs: number;
+  /** The longest timer of the test before `heal`. Without that call, it may count on faults to end within its own timers. */
+  #testWaitMs: number | null = null;
   #calls = 0;
   #startedAt = 0;
   #revision = 0;
@@ -85,6 +102,7 @@ export class ExploreRun {
 
   constructor(setting: RunSetting, faults: readonly Fault[]) {
     this.#setting = setting;
+    this.#resizedMs = Math.max(0, ...faults.map(resizedMsOf));
     this.#random = createSeededRandom(setting.seed);
     this.#cluster = new SimCluster({
       random: this.#random.fork('cluster'),
@@ -108,6 +126,8 @@ export class ExploreRun {
       schedule: this.#schedule,
       programs,
       outageMs,
+      longestWaitMs: () =>
+        Math.max(this.#testWaitMs ?? 0, ...[...this.#replaced, ...programs()].map(({ timers }) => timers.longestFiredMs)),
       journal: this.#journal,
       record,
     });
@@ -129,19 +149,25 @@ export class ExploreRun {
     try {
       this.#startTest();
       const isOver = (): boolean => {
-        const { timeoutMs } = this.#setting;
+        // A backoff that has grown during a long fault needs as long again.
+        const timeoutMs = this.#setting.timeoutMs + this.#resizedMs;
         if (queue.now > Math.max(this.#startedAt, this.#injector.quietAt) + timeoutMs) this.#giveUp(timeoutMs);
         return this.#isOver;
       };
       await queue.advance(Number.POSITIVE_INFINITY, isOver, rejections.settle);
       const unfinished = this.#running().filter(({ name }) => name !== TEST);
+      if (this.#schedule.shortfalls.length === 0)
+        this.#schedule.shortfalls.push(...this.#injector.findShortfalls(this.#restarting.size > 0));
       const result = {
         ...this.#journal,
         schedule: this.#schedule,
-        failure: this.#failure ?? this.#findRealIo(),
+        failure: this.#failure ?? this.#findMirrorError() ?? this.#findRealIo(),
         elapsedMs: queue.now - this.#startedAt,
         unfinished: unfinished.map(({ name }) => name),
-        realIo: [...new Set([...this.#crashed, ...this.#programs.values()].flatMap(describeRealIo))],
+        spared: [...this.#injector.spared],
+        idle: [...this.#programs.keys()].filter((name) => name !== TEST && !this.#injector.targets.has(name)),
+        exitCodes: new Map(this.#exitCodes),
+        realIo: [...new Set([...this.#replaced, ...this.#programs.values()].flatMap(describeRealIo))],
         overriddenGlobal: globals.findOverridden(),
       };
       if (!checksTest || result.failure !== null || this.#hasMetFault()) return result;
@@ -179,7 +205,9 @@ export class ExploreRun {
 
   #startTest(): void {
     const onError = (error: unknown): void => this.#end({ type: 'error', error, program: TEST });
-    const test = this.#createProgram(TEST, { onError, faults: null, onCrash: () => {} });
+    const onExit = (code: number): void =>
+      onError(new Error(`The test has called process.exit(${code}). Only a program of world.spawn() may exit.`));
+    const test = this.#createProgram(TEST, { onError, onExit, faults: null, onCrash: () => {} });
     const sleep = async (ms: number): Promise<void> => {
       if (!Number.isFinite(ms) || ms < 0) throw new TypeError('world.sleep takes a number of milliseconds.');
       await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
@@ -190,6 +218,7 @@ export class ExploreRun {
       sleep,
       heal: async () => {
         const injector = this.#injector;
+        this.#testWaitMs ??= test.timers.longestFiredMs;
         this.#schedule.isDisarmed = true;
         await sleep(SETTLE_MS);
         if (injector.quietAt > 0) await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
@@ -206,28 +235,33 @@ export class ExploreRun {
       throw new TypeError("The call is world.spawn('worker-1', async (client) => …). A name has letters, digits and ._@-");
     if (this.#programs.has(name) || name === STORE)
       throw new TypeError(`The name '${name}' is taken. Give each program its own.`);
-    const { restart = true, defaultDeadlineMs, ...unknown } = options;
+    const { restart = true, service = false, defaultDeadlineMs, ...unknown } = options;
     const [other] = Object.keys(unknown);
-    if (other !== undefined) throw new TypeError(`world.spawn has no option '${other}'. It has restart and defaultDeadlineMs.`);
+    if (other !== undefined)
+      throw new TypeError(`world.spawn has no option '${other}'. It has service, restart and defaultDeadlineMs.`);
+    if (typeof service !== 'boolean') throw new TypeError('The option service of world.spawn must be true or false.');
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
+    const afterEnd = (isRestarted: boolean): void => {
+      if (isRestarted && restart) this.#restart(name, start);
+      else resolve(undefined);
+    };
     const start = (): void => {
       const program: Program = this.#createProgram(name, {
         defaultDeadlineMs,
+        isService: service,
         faults: this.#injector,
         onError: (error) => {
           this.#record({ program: name, text: `exits with an uncaught ${describeError(error)}` });
           program.exit();
-          if (this.#hasMetFault() && isErrorOfStore(error)) resolve(undefined);
+          if (this.#hasMetFault() && isErrorOfStore(error)) afterEnd(service);
           else this.#end({ type: 'error', error, program: name });
         },
-        onCrash: () => {
-          this.#crashed.push(program);
-          if (!restart) return resolve(undefined);
-          this.#cluster.queue.after(RESTART_MS, () => {
-            this.#record({ program: name, text: 'is started again' });
-            start();
-          });
+        onExit: (code) => {
+          this.#record({ program: name, text: `exits with code ${code}` });
+          this.#exitCodes.set(name, code);
+          afterEnd(service && code !== 0);
         },
+        onCrash: () => afterEnd(true),
       });
       const finish = (result: T): void => {
         program.isMainRunning = false;
@@ -239,7 +273,16 @@ export class ExploreRun {
     return promise;
   }
 
-  #createProgram(name: string, hooks: Pick<ProgramHost, 'faults' | 'onError' | 'onCrash' | 'defaultDeadlineMs'>): Program {
+  #restart(name: string, start: () => void): void {
+    this.#restarting.add(name);
+    this.#cluster.queue.after(RESTART_MS, () => {
+      this.#restarting.delete(name);
+      this.#record({ program: name, text: 'is started again' });
+      start();
+    });
+  }
+
+  #createProgram(name: string, hooks: ProgramHooks): Program {
     const program = new Program(name, {
       ...hooks,
       cluster: this.#cluster,
@@ -253,16 +296,14 @@ export class ExploreRun {
         this.#callCounts.set(name, number);
         this.#calls += 1;
         if (this.#calls > MAX_CALLS) {
-          this.#end({
-            type: 'stuck',
-            reason: `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`,
-            waits: [],
-          });
+          this.#endAtCallLimit();
           program.exit();
         }
         return number;
       },
     });
+    const replaced = this.#programs.get(name);
+    if (replaced !== undefined) this.#replaced.push(replaced);
     this.#programs.set(name, program);
     if (this.#isOver) program.exit();
     return program;
@@ -298,6 +339,19 @@ export class ExploreRun {
     this.#isOver = true;
     this.#failure = failure;
     if (failure?.type === 'error') this.#failure = this.#findRealIo() ?? failure;
+  }
+
+  /** A right program that polls can reach the limit during a long fault. */
+  #endAtCallLimit(): void {
+    if (this.#isOver) return;
+    if (this.#resizedMs > 0) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS });
+    this.#end(this.#resizedMs > 0 ? null : { type: 'stuck', reason: TOO_MANY_CALLS, waits: [] });
+  }
+
+  #findMirrorError(): RunFailure | null {
+    for (const { name, unhandledMirrorError: ended } of this.#programs.values())
+      if (ended !== undefined) return { type: 'error', error: ended.error, program: name, advice: MIRROR_ADVICE };
+    return null;
   }
 
   #giveUp(timeoutMs: number): void {

@@ -1,5 +1,4 @@
 import { asNodeId } from '../../base/brand.ts';
-import { clamp } from '../../base/numbers.ts';
 import { createSeededRandom } from '../../base/random.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { toKeyBounds } from '../../client/range-pages.ts';
@@ -10,32 +9,28 @@ import type { SimCluster } from '../sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../sim/machine/host.ts';
 import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { compactHistory } from './compact-history.ts';
-import type { FaultSchedule } from './fault-schedule.ts';
-import { type Fault, kindsAt, type Moment } from './faults.ts';
+import { type FaultLength, holdLength, LATE_MS, lagLength, lossLength, outageLength } from './fault-lengths.ts';
+import type { FaultSchedule, Shortfall } from './fault-schedule.ts';
+import { type Fault, kindsAt, MAX_FAULT_MS, type Moment } from './faults.ts';
 import type { Journal, Row } from './journal.ts';
 import type { NumberedCall, Program, ProgramFaults, SentRequest } from './program.ts';
-import { type Site, sourceLineOf } from './source-line.ts';
+import { type Site, sourceLinesOf } from './source-line.ts';
 import type { CallOrigin } from './traced-client.ts';
 
 /** Long enough for other programs to make a dozen calls. */
 const DELAY_MS = 100;
 export const RESTART_MS = 1_000;
-/** A lost request or reply stays lost until this long after the call's deadline. */
-const PAST_DEADLINE_MS = 100;
-const LONGEST_DEADLINE_MS = 30_000;
-/** A late request arrives this long after the deadline, when the program has already reacted to the error. */
-const LATE_MS = 1_000;
+const DELIVERY_TIMEOUT_MS = 1_000;
 /** The request has then reached the leader, and is not yet committed. */
 const KILL_AFTER_MS = 2;
 const LEADER_DOWN_MS = 2_000;
 const COMPACTION_CUT_MS = 3_000;
 const COMPACTION_MS = 500;
-const OUTAGE = { pastLeaseMs: 2_000, minMs: 6_000, maxMs: 62_000 };
-/** Outlasts ten attempts with the default deadline, and the pauses between them. */
-const LONG_OUTAGE_MS = 90_000;
-const WATCH_LAG_MS = 2_000;
 /** The other requests are about nodes, sessions and connections. */
 const STORE_METHOD = /^(?:kv\.(?!unwatch)|lease\.)/;
+
+const TOO_SHORT = 'They have not outlasted the leases, deadlines or timers of the programs.';
+const TEST_RETURNED = 'The test has returned before their end. Await world.heal() before its assertions.';
 
 type Moments = Partial<Record<Moment<'test'>, boolean>>;
 
@@ -44,11 +39,23 @@ interface Subject extends Omit<CallOrigin, 'site'> {
   readonly site: Site | null;
 }
 
+/** A fault that has struck, and lasts for some time. */
+interface Strike {
+  readonly fault: Fault;
+  readonly program: Program;
+  readonly length: FaultLength;
+  readonly ms: number;
+  /** Null until the fault has ended. */
+  isAwaited: boolean | null;
+}
+
 export interface InjectorOptions {
   readonly cluster: SimCluster;
   readonly schedule: FaultSchedule;
   readonly programs: () => readonly Program[];
   readonly outageMs: number | undefined;
+  /** The longest timer that has fired in the run. */
+  readonly longestWaitMs: () => number;
   readonly journal: Journal;
   readonly record: (row: Partial<Row> & Pick<Row, 'text'>) => void;
 }
@@ -57,11 +64,17 @@ export interface InjectorOptions {
 export class FaultInjector implements ProgramFaults {
   /** The virtual time at which all faults so far are over. */
   quietAt = 0;
+  /** The programs that have made calls at a time when they could not be crashed. */
+  readonly spared = new Set<string>();
+  /** The programs that have sent a request. */
+  readonly targets = new Set<string>();
   readonly #options: InjectorOptions;
   readonly #cluster: SimCluster;
   /** Belongs to no program, so it is never cut off. */
   readonly #outsider: ClientMachine;
   readonly #requestCounts = new Map<string, number>();
+  readonly #strikes: Strike[] = [];
+  #lateRequests = 0;
 
   constructor(options: InjectorOptions) {
     this.#options = options;
@@ -69,8 +82,16 @@ export class FaultInjector implements ProgramFaults {
     this.#outsider = new ClientMachine(options.cluster, 'outsider', createSeededRandom(1));
   }
 
+  /** Call this when the test has returned. */
+  findShortfalls(isRestarting: boolean): readonly Shortfall[] {
+    const isActive = ({ isAwaited, program }: Strike): boolean => isAwaited === null && program.isBusy;
+    const isCutByTest = isRestarting || this.#lateRequests > 0 || this.#strikes.some(isActive);
+    return [...(isCutByTest ? [{ reason: TEST_RETURNED }] : []), ...this.#strikes.flatMap((each) => this.#checkLength(each))];
+  }
+
   beforeCall(program: Program, call: NumberedCall): void {
-    const moments = { call: true, 'write-call': call.isWrite, 'call-in-main': program.isMainRunning };
+    if (!program.canCrash) this.spared.add(program.name);
+    const moments = { call: true, 'write-call': call.isWrite, 'call-if-crashable': program.canCrash };
     for (const fault of this.#due(moments, program.name, call.number, placeOf(program, call))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, call.site);
@@ -78,7 +99,7 @@ export class FaultInjector implements ProgramFaults {
         hit(`crashes before it sends ${call.text}`);
         this.#crash(program);
       } else {
-        const ms = fault.kind === 'delay' ? (fault.ms ?? DELAY_MS) : this.#outageMs(program);
+        const ms = fault.kind === 'delay' ? (fault.ms ?? DELAY_MS) : this.#beginHold(fault, program);
         hit(`is paused for ${formatDuration(ms)} before it sends ${call.text}`);
         this.#after(ms, program.pause());
       }
@@ -86,6 +107,7 @@ export class FaultInjector implements ProgramFaults {
   }
 
   beforeRequest(program: Program, request: SentRequest): void {
+    this.targets.add(program.name);
     const { decides, method, origin } = request;
     const isWrite = isWriteMethod(method) || decides.some((call) => call.isWrite);
     const isOfStore = STORE_METHOD.test(method);
@@ -95,7 +117,8 @@ export class FaultInjector implements ProgramFaults {
       for (const fault of this.#due(moments, target, number, place)) this.#strikeRequest(fault, program, subject, request);
     };
     for (const call of decides) offer(program.name, call.number, placeOf(program, call), call);
-    if (decides.length > 0) return;
+    // The summary names the calls after `heal`, but not the requests that the client sends for them.
+    if (decides.length > 0 || this.#options.schedule.isDisarmed) return;
     const target = `${program.name}:${method}`;
     const number = (this.#requestCounts.get(target) ?? 0) + 1;
     this.#requestCounts.set(target, number);
@@ -106,20 +129,22 @@ export class FaultInjector implements ProgramFaults {
   }
 
   afterResult(program: Program, number: number, origin: CallOrigin): void {
-    const moments = { result: true, 'result-in-main': program.isMainRunning, 'result-with-watch': program.hasWatch };
+    if (!program.canCrash) this.spared.add(program.name);
+    const moments = { result: true, 'result-if-crashable': program.canCrash, 'result-with-watch': program.hasWatch };
     for (const fault of this.#due(moments, program.name, number, placeOf(program, origin))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, origin.site);
-      const outageMs = this.#outageMs(program);
       if (fault.kind === 'crash') {
         hit('crashes before it sees this result');
         this.#crash(program);
       } else if (fault.kind === 'pause-after') {
-        hit(`is paused for ${formatDuration(outageMs)} before it sees this result`);
-        this.#after(outageMs, program.pause());
+        const ms = this.#beginHold(fault, program);
+        hit(`is paused for ${formatDuration(ms)} before it sees this result`);
+        this.#after(ms, program.pause());
       } else if (fault.kind === 'cut-off') {
-        hit(`is cut off from the cluster for ${formatDuration(outageMs)}`);
-        this.#cut(program, outageMs);
+        const ms = this.#beginHold(fault, program);
+        hit(`is cut off from the cluster for ${formatDuration(ms)}`);
+        this.#cut(program, ms);
       } else {
         hit(`is cut off for ${formatDuration(COMPACTION_CUT_MS)}, and the history is compacted meanwhile`);
         this.#cut(program, COMPACTION_CUT_MS);
@@ -142,22 +167,23 @@ export class FaultInjector implements ProgramFaults {
     if (fault.kind === 'kill-leader') {
       this.#after(KILL_AFTER_MS, () => this.#killLeader((id) => hit(`loses the leader ${id}, which dies during ${call.text}`)));
     } else if (fault.kind === 'outage') {
-      hit(`sends ${call.text}, but no program reaches the cluster for ${formatDuration(LONG_OUTAGE_MS)}`);
-      for (const each of this.#options.programs()) this.#cut(each, LONG_OUTAGE_MS);
-    } else if (fault.kind === 'lag') hit(`sends ${call.text}${this.#lag(program, request)}`);
+      const ms = this.#begin(fault, program, outageLength(program, call));
+      hit(`sends ${call.text}, but no program reaches the cluster for ${formatDuration(ms)}`);
+      for (const each of this.#options.programs()) this.#cut(each, ms);
+    } else if (fault.kind === 'lag') hit(`sends ${call.text}${this.#lag(fault, program, request)}`);
     else this.#lose(fault, program, call, request);
   }
 
   /** Returns the end of the sentence that reports it. */
-  #lag(program: Program, request: SentRequest): string {
+  #lag(fault: Fault, program: Program, request: SentRequest): string {
     const revision = this.#findLaggingRevision(request);
     if (revision !== null) {
       request.params = { ...request.params, revision };
       return ` to a follower that is still at revision ${revision}`;
     }
-    program.delayWatches(WATCH_LAG_MS);
-    this.#after(WATCH_LAG_MS, () => {});
-    return `, and the follower that serves its watches lags for ${formatDuration(WATCH_LAG_MS)}`;
+    const ms = this.#begin(fault, program, lagLength(this.#options.longestWaitMs));
+    program.delayWatches(ms);
+    return `, and the follower that serves its watches lags for ${formatDuration(ms)}`;
   }
 
   /**
@@ -181,13 +207,14 @@ export class FaultInjector implements ProgramFaults {
 
   #lose(fault: Fault, program: Program, call: Subject, request: SentRequest): void {
     const hit = (text: string): void => this.#hit(fault, program, text, call.site);
-    const deadlineMs = Math.min(call.deadlineMs ?? program.deadlineMs, LONGEST_DEADLINE_MS);
-    this.#cut(program, deadlineMs + PAST_DEADLINE_MS, fault.kind === 'lose-reply');
+    const ms = this.#begin(fault, program, lossLength(program, call));
+    this.#cut(program, ms, fault.kind === 'lose-reply');
     if (fault.kind === 'lose-reply') hit(`sends ${call.text}; it is executed, but the reply is lost`);
     else if (fault.kind === 'lose-request') hit(`sends ${call.text}, and the request is lost`);
     else {
-      hit(`sends ${call.text}, and the request is held up for ${formatDuration(deadlineMs + LATE_MS)}`);
-      this.#after(deadlineMs + LATE_MS, () => void this.#deliverLate(program, call, request));
+      hit(`sends ${call.text}, and the request is held up for ${formatDuration(ms + LATE_MS)}`);
+      this.#lateRequests += 1;
+      this.#after(ms + LATE_MS, () => void this.#deliverLate(program, call, request));
     }
   }
 
@@ -196,8 +223,28 @@ export class FaultInjector implements ProgramFaults {
     this.#options.record({ program: name, text, site, isFault: true });
   }
 
-  #outageMs({ longestLeaseMs }: Program): number {
-    return this.#options.outageMs ?? clamp(longestLeaseMs + OUTAGE.pastLeaseMs, OUTAGE.minMs, OUTAGE.maxMs);
+  #beginHold(fault: Fault, program: Program): number {
+    return this.#begin(fault, program, holdLength(program, this.#options.outageMs, this.#options.longestWaitMs));
+  }
+
+  /** Returns how long the fault lasts. */
+  #begin(fault: Fault, program: Program, length: FaultLength): number {
+    const strike: Strike = { fault, program, length, ms: fault.ms ?? length.usualMs, isAwaited: null };
+    this.#strikes.push(strike);
+    this.#after(strike.ms, () => {
+      strike.isAwaited = length.isAwaited?.() ?? true;
+    });
+    return strike.ms;
+  }
+
+  /** Only an outage has an effect at less than the length that it needs. */
+  #checkLength({ fault, isAwaited, length, ms }: Strike): readonly Shortfall[] {
+    const sufficientMs = length.sufficientMs?.() ?? ms;
+    if (sufficientMs < ms - LATE_MS) return [{ resized: { ...fault, ms: sufficientMs } }];
+    const neededMs = Math.ceil(length.neededMs());
+    if (isAwaited !== true || neededMs <= ms) return [];
+    const canBeLonger = length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
+    return [{ reason: TOO_SHORT, ...(canBeLonger && { resized: { ...fault, ms: Math.min(neededMs, MAX_FAULT_MS.test) } }) }];
   }
 
   #after(ms: number, run: () => void): void {
@@ -234,11 +281,12 @@ export class FaultInjector implements ProgramFaults {
 
   /** The request keeps its session and sequence number, so the store may refuse it, as it would a real late one. */
   async #deliverLate({ name }: Program, { text }: Subject, { node, method, params }: SentRequest): Promise<void> {
+    this.#lateRequests -= 1;
     this.#options.record({ program: name, text: `its late request for ${text} reaches the cluster` });
     const listeners = { onNotification: () => {}, onClose: () => {} };
-    const options = { url: simUrlOf(node), token: SIM_TOKENS.client, ca: null, timeoutMs: LATE_MS, ...listeners };
+    const options = { url: simUrlOf(node), token: SIM_TOKENS.client, ca: null, timeoutMs: DELIVERY_TIMEOUT_MS, ...listeners };
     const connection = await this.#outsider.dial(options).catch(() => null);
-    await connection?.request(method, params, LATE_MS).catch(() => null);
+    await connection?.request(method, params, DELIVERY_TIMEOUT_MS).catch(() => null);
     connection?.close();
   }
 
@@ -250,8 +298,8 @@ export class FaultInjector implements ProgramFaults {
   }
 }
 
-/** For example `shop put at shop.js:12`. */
+/** For example `shop put at shop.js:12 from shop.js:30`. */
 function placeOf({ name }: Program, { text, site }: CallOrigin): string {
-  const line = sourceLineOf(site);
-  return `${name} ${text.split(' ', 1)[0]}${line && ` at ${line}`}`;
+  const lines = sourceLinesOf(site).join(' from ');
+  return `${name} ${text.split(' ', 1)[0]}${lines && ` at ${lines}`}`;
 }

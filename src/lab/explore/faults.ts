@@ -1,5 +1,5 @@
 /** The faults of both forms of `explore`, the moments at which they fit, and their text in a replay line. */
-import { formatDuration } from '../../base/text/duration.ts';
+import { formatDuration, parseDuration } from '../../base/text/duration.ts';
 import type { ExploreFaultKind } from './api.ts';
 
 /** `test` is the function `explore`, in virtual time. */
@@ -17,8 +17,8 @@ const MOMENTS = {
   disconnect: { test: null, command: 'reply' },
   compact: { test: 'result-with-watch', command: 'use-of-history' },
   delay: { test: 'call', command: 'racing-request' },
-  crash: { test: 'result-in-main', command: 'reply-if-restartable' },
-  'crash-before': { test: 'call-in-main', command: 'request-if-restartable' },
+  crash: { test: 'result-if-crashable', command: 'reply-if-restartable' },
+  'crash-before': { test: 'call-if-crashable', command: 'request-if-restartable' },
   'lose-request': { test: 'request', command: 'request' },
   pause: { test: 'write-call', command: 'request-with-lease' },
   'cut-off': { test: 'result', command: 'reply-with-lease' },
@@ -45,9 +45,16 @@ export interface Fault {
   readonly target: string;
   /** Counts from 1, across restarts. */
   readonly number: number;
-  /** The length of a `delay`, if it is not the default. */
+  /** Its length, if that is not the usual one. */
   readonly ms?: number;
 }
+
+/** An hour of virtual time takes seconds of real time. A command's faults take real time. */
+export const MAX_FAULT_MS = { test: 3_600_000, command: 99_999 } as const;
+const KINDS_WITH_LENGTH: Readonly<Record<Form, readonly FaultKind[]>> = {
+  test: ['delay', 'lose-reply', 'lose-request', 'late-request', 'pause', 'pause-after', 'cut-off', 'lag', 'outage'],
+  command: ['delay', 'pause', 'cut-off'],
+};
 
 /** Limits a search to the faults that this release tried. */
 export const FIRST_RELEASE = '0.5.0';
@@ -58,6 +65,9 @@ const NO_FAULTS = 'no faults';
 export function isSameFault(one: Fault, other: Fault): boolean {
   return one.kind === other.kind && one.target === other.target && one.number === other.number;
 }
+
+/** The length of a test's fault if that is not the usual one, or else 0. The length of a delay is random. */
+export const resizedMsOf = ({ kind, ms = 0 }: Fault): number => (kind === 'delay' ? 0 : ms);
 
 export function formatFaults(faults: readonly Fault[]): string {
   const format = ({ kind, target, number, ms }: Fault): string =>
@@ -70,10 +80,12 @@ export function parseFaults(text: string, form: Form): readonly Fault[] | null {
   if (text.trim() === NO_FAULTS) return [];
   const faults: Fault[] = [];
   for (const part of text.split(',')) {
-    const [, name, ms, target, number] = /^([a-z-]+)(?:(?<=^delay) (\d{1,5})ms)? at (\S+)#([1-9]\d*)$/.exec(part.trim()) ?? [];
+    const [, name, length, target, number] = /^([a-z-]+)(?: (\d{1,7}(?:ms|s|m|h)))? at (\S+)#([1-9]\d*)$/.exec(part.trim()) ?? [];
     const kind = kindsOf(form).find((each) => each === name);
     if (kind === undefined || target === undefined) return null;
-    faults.push({ kind, target, number: Number(number), ...(ms !== undefined && { ms: Number(ms) }) });
+    const ms = length === undefined ? undefined : parseDuration(length, Number.POSITIVE_INFINITY);
+    if (ms !== undefined && (ms > MAX_FAULT_MS[form] || !KINDS_WITH_LENGTH[form].includes(kind))) return null;
+    faults.push({ kind, target, number: Number(number), ...(ms !== undefined && { ms }) });
   }
   return faults;
 }

@@ -1,6 +1,6 @@
 /**
- * Replaces the timers, the clocks and the random numbers for the length of one run. Each replacement asks which program is calling,
- * and passes the calls of all other code, such as the test runner's, to the original.
+ * Replaces the timers, the clocks, the random numbers and `process.exit` for the length of one run. Each replacement asks which
+ * program is calling, and passes the calls of all other code, such as the test runner's, to the original.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
@@ -20,6 +20,8 @@ export interface ProgramContext {
   realIo: { readonly what: string; readonly site: Site } | null;
   /** Handles an error that the program has not caught. */
   fail(error: unknown): void;
+  /** Ends the program for its call of `process.exit`. */
+  exitWith(code: number): void;
   /** Runs code of the program. An error that it throws ends the program. */
   inContext(run: () => void): void;
 }
@@ -61,7 +63,34 @@ const guarded =
 
 const MICROTASKS = { queueMicrotask: guarded((run) => void Promise.resolve().then(run)) };
 
+const MAX_EXITS = 10_000;
+const ENDLESS_EXIT =
+  'explore cannot end a program that catches the exception of process.exit in an endless loop. Await a timer in its catch block.';
+const exitCounts = new WeakMap<ProgramContext, number>();
+
+/**
+ * Only an exception can leave the caller. The program has ended by then, so the exception does not count as its error. Nothing can
+ * stop a loop that swallows it and never waits, so the real process then fails instead of hanging.
+ */
+function exit(program: ProgramContext, code: number): never {
+  const count = (exitCounts.get(program) ?? 0) + 1;
+  exitCounts.set(program, count);
+  if (count === MAX_EXITS) {
+    currentProgram.exit(() => {
+      console.error(ENDLESS_EXIT);
+      process.exit(1);
+    });
+  }
+  program.exitWith(code);
+  throw new Error(`process.exit(${code}) has ended the program.`);
+}
+
+/** The exit code of a process that SIGABRT has ended. */
+const ABORTED = 134;
+
 const PROCESS: Readonly<Record<string, Virtual>> = {
+  exit: (program, [code]: [unknown]) => exit(program, Number(code ?? 0)),
+  abort: (program) => exit(program, ABORTED),
   nextTick: guarded(process.nextTick),
   uptime: ({ timers }) => (timers.clock.performance?.now() ?? 0) / 1_000,
   hrtime: ({ timers }, [previous]: [[number, number]]) => timers.clock.hrtime(previous),

@@ -20,6 +20,9 @@ const cancellers = new WeakMap<object, () => void>();
  * that process, so it waits during a pause and never runs after a crash.
  */
 export class ProgramTimers {
+  /** The longest delays of the timers so far, which faults may have to outlast. */
+  longestSetMs = 0;
+  longestFiredMs = 0;
   readonly #process: SimProcess;
   readonly #inContext: (run: () => void) => void;
   readonly #epochMs: number;
@@ -51,10 +54,12 @@ export class ProgramTimers {
     const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
     const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
     const delayMs = kind === 'immediate' ? 0 : timeoutMs;
+    this.longestSetMs = Math.max(this.longestSetMs, delayMs);
     let isCancelled = false;
     let cancelTurn = (): void => {};
     const scope = new AsyncResource('ProgramTimer');
     const fire = (): void => {
+      this.longestFiredMs = Math.max(this.longestFiredMs, delayMs);
       // An interval starts again only when it fires, so it fires once after a pause.
       if (kind === 'interval') handle.refresh();
       // The simulator's events run inside a promise. After a tick, as after a real timer, further ticks come before promises.

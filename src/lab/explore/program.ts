@@ -4,6 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../client/cluster-client.ts';
 import type { NodeDialer } from '../../client/connection.ts';
+import type { Mirror } from '../../client/recipes/mirror.ts';
 import { ClientMachine, type RequestTap, withTap } from '../sim/clients/client-machine.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../sim/machine/host.ts';
@@ -11,6 +12,7 @@ import type { SimProcess } from '../sim/machine/sim-process.ts';
 import { describeError, describeResult } from './call-text.ts';
 import { currentProgram, type ProgramContext } from './globals.ts';
 import type { Row } from './journal.ts';
+import { type MirrorError, onMirrorError } from './mirror-errors.ts';
 import { ProgramTimers } from './program-timers.ts';
 import type { Site } from './source-line.ts';
 import { type CallOrigin, type CallPlan, type CallTracer, trace } from './traced-client.ts';
@@ -47,10 +49,12 @@ export interface ProgramHost {
   /** The wall-clock time at which the simulator's clock was at 0. */
   readonly epochMs: number;
   readonly defaultDeadlineMs?: number | undefined;
+  readonly isService?: boolean;
   nextNumber(): number;
   record(row: Partial<Row> & Pick<Row, 'text'>): void;
   onError(error: unknown): void;
   onCrash(): void;
+  onExit(code: number): void;
 }
 
 interface Wait {
@@ -82,6 +86,7 @@ export class Program implements ProgramContext, CallTracer {
   hasWatch = false;
   watchesAllKeys = false;
   longestLeaseMs = 0;
+  readonly #mirrorErrors: MirrorError[] = [];
   readonly #host: ProgramHost;
   readonly #process: SimProcess;
   /** The calls whose deciding request has not been sent yet. */
@@ -103,6 +108,20 @@ export class Program implements ProgramContext, CallTracer {
 
   get isAlive(): boolean {
     return this.#process.isAlive;
+  }
+
+  /** Whether it has more to do, as far as the run can know. */
+  get isBusy(): boolean {
+    return this.isAlive && (this.isMainRunning || this.waits.size > 0 || this.timers.hasPending);
+  }
+
+  get canCrash(): boolean {
+    return this.isMainRunning || this.#host.isService === true;
+  }
+
+  /** A program that has ended or is paused may have had no chance to notice the error. */
+  get unhandledMirrorError(): MirrorError | undefined {
+    return this.isAlive && !this.#process.isPaused ? this.#mirrorErrors.find((each) => !each.isHandled()) : undefined;
   }
 
   inContext(run: () => void): void {
@@ -133,6 +152,12 @@ export class Program implements ProgramContext, CallTracer {
     this.#host.cluster.network.ports.abandon(this.#process, false);
   }
 
+  exitWith(code: number): void {
+    if (!this.isAlive) return;
+    this.exit();
+    this.#host.onExit(code);
+  }
+
   crash(): void {
     this.exit();
     this.#host.onCrash();
@@ -150,6 +175,13 @@ export class Program implements ProgramContext, CallTracer {
   noteWatch(coversAllKeys: boolean): void {
     this.hasWatch = true;
     this.watchesAllKeys ||= coversAllKeys;
+  }
+
+  noteMirror(mirror: Mirror, { site, text }: CallOrigin): void {
+    onMirrorError(mirror, (ended) => {
+      this.#mirrorErrors.push(ended);
+      if (this.isAlive) this.#host.record({ text: `its ${text} ends with ${describeError(ended.error)}`, site });
+    });
   }
 
   async call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T> {

@@ -13,7 +13,6 @@ const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
   [/^(?:ZLIB|(?!RANDOMBYTES)[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
   [/^(?:Timeout|Immediate)$/, REAL_TIMER],
 ];
-const STACK_FRAMES = 40;
 
 const TIMER_ADVICE = [
   'A timer is real if its function was stored before the run began. Look it up at each call: (ms) => promisify(setTimeout)(ms)',
@@ -35,10 +34,7 @@ export function watchRealIo(): () => void {
     const program = type === 'PROMISE' ? undefined : currentProgram.getStore();
     const what = program && REAL_IO.find(([pattern]) => pattern.test(type))?.[1];
     if (program === undefined || what === undefined) return;
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = STACK_FRAMES;
     const site = captureSite(init);
-    Error.stackTraceLimit = stackTraceLimit;
     // Test runners collect the output of `console` with timers, for which no program waits.
     if (!/\bat \w*console\./i.test(site.stack ?? '')) program.realIo = { what, site };
   };

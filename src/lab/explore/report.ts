@@ -20,13 +20,28 @@ const KEPT = { first: 5, aroundFault: 8, last: 15 };
 
 export function describeFailure(failure: RunFailure): readonly string[] {
   if (failure.type !== 'error') return [failure.reason, ...failure.waits.map((wait) => `  ${wait}`)];
-  const { error, program } = failure;
+  const { advice, error, program } = failure;
   const { name, message = String(error) } = Object(error);
   const place = sourceLineOf(Object(error));
   const thrower = program === TEST ? 'the test' : program;
   return [
     `${name === undefined ? '' : `${name}: `}${String(message).trimEnd()}`,
     `Thrown by ${thrower}${place && ` at ${place}`}.`,
+    ...(advice === undefined ? [] : [advice]),
+  ];
+}
+
+/** Sentences about the programs of the run without faults that were beyond the reach of faults. */
+export function describeSpared({ exitCodes, idle }: RunResult, neverCrashed: ReadonlySet<string>): readonly string[] {
+  return [
+    ...[...neverCrashed].map(
+      (name) =>
+        `The program ${name} was never crashed after its main had returned. If it is a service, pass { service: true } to world.spawn.`,
+    ),
+    ...idle.map((name) => `The program ${name} has not used its client, so no fault was aimed at it.`),
+    ...[...exitCodes].flatMap(([name, code]) =>
+      code === 0 ? [] : `The program ${name} has exited with code ${code} in the run without faults.`,
+    ),
   ];
 }
 

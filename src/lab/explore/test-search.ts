@@ -5,14 +5,16 @@ import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ExploreOptions, ExploreResult } from './api.ts';
 import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './explore-run.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, PROGRAM_NAME } from './faults.ts';
+import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { checkOptions } from './options.ts';
 import { adviseOnRealIo } from './real-io.ts';
-import { describeCaveats, describeDifference, describeFailure, formatRows, haveSameCalls } from './report.ts';
+import { describeCaveats, describeDifference, describeFailure, describeSpared, formatRows, haveSameCalls } from './report.ts';
 import { formatSavedRun, saveRun } from './saved-run.ts';
 import { type Found, Search } from './search.ts';
 
 const DEFAULTS = { seed: 1, combinations: 100, budgetMs: 20_000, maxRuns: 5_000, timeoutMs: 60_000 };
+/** The virtual time of all faults with unusual lengths. A limit in real time would make the verdict depend on the machine. */
+const MAX_RESIZED_MS = 3 * 3_600_000;
 const KINDS_AFTER_FIRST_RELEASE: readonly FaultKind[] = ['crash-before', 'lag', 'outage'];
 
 const NOT_DETERMINISTIC = [
@@ -30,6 +32,9 @@ export class TestSearch {
   readonly #options: ExploreOptions;
   readonly #replay: readonly Fault[] | null;
   readonly #endsAt: number;
+  readonly #spared = new Set<string>();
+  /** What the faults with unusual lengths have used. They take nothing from the default budget of the others. */
+  readonly #resized = { virtualMs: 0, realMs: 0 };
   #setting: RunSetting;
   #runs = 0;
 
@@ -62,7 +67,7 @@ export class TestSearch {
       seed: this.#setting.seed,
       combinations: this.#number('combinations'),
       allows: (fault) => this.#allows(fault),
-      run: (faults) => this.#run(faults),
+      run: (faults) => this.#runInSearch(faults),
       judge: ({ failure }) => (failure === null ? 'passed' : 'failed'),
       failsAlike: (failed, other) => other.failure?.type === failed.failure?.type,
       findLimit: (isFirstRound) => this.#findLimit(isFirstRound),
@@ -81,8 +86,19 @@ export class TestSearch {
       total === 0 ? NO_FAULT_FITS : `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
     const unfinished = plain.unfinished.map((name) => `The program ${name} was still running when the test returned.`);
     const varying = describeDifference(plain.rows, second.rows) === null ? [] : [VARYING_DATA];
-    const summary = [head, ...coverage.describeUntried(), ...unfinished, ...varying, ...describeCaveats(plain)].join('\n');
-    return this.#pass({ calls, singleFaults, combinations, untried, isComplete: limit === null, summary });
+    const omissions = [
+      ...describeSpared(plain, this.#triesCrashes() ? this.#spared : new Set()),
+      ...search.describeOmissions('world.heal() or the end of the test'),
+    ];
+    const summary = [
+      head,
+      ...coverage.describeUntried(),
+      ...omissions,
+      ...unfinished,
+      ...varying,
+      ...describeCaveats(plain),
+    ].join('\n');
+    return this.#pass({ calls, singleFaults, combinations, untried, omissions, isComplete: limit === null, summary });
   }
 
   async #repeat(faults: readonly Fault[]): Promise<ExploreResult> {
@@ -99,6 +115,7 @@ export class TestSearch {
       singleFaults: { total: 0, tried: 0 },
       combinations: 0,
       untried: [],
+      omissions: [],
       isComplete: true,
       summary,
     });
@@ -167,19 +184,35 @@ export class TestSearch {
 
   #allows(fault: Fault): boolean {
     const { faults } = this.#options;
-    if (faults === FIRST_RELEASE) return isAtCall(fault) && !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind);
+    if (this.#resized.virtualMs + resizedMsOf(fault) > MAX_RESIZED_MS) return false;
+    if (faults === FIRST_RELEASE)
+      return isAtCall(fault) && resizedMsOf(fault) === 0 && !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind);
     return faults?.some((kind) => kind === fault.kind) ?? true;
+  }
+
+  #triesCrashes(): boolean {
+    const { faults } = this.#options;
+    return !Array.isArray(faults) || faults.some((kind) => kind === 'crash' || kind === 'crash-before');
   }
 
   #findLimit(isFirstRound: boolean): string | null {
     const applies = (name: 'maxRuns' | 'budgetMs'): boolean => !isFirstRound || this.#options[name] !== undefined;
     if (applies('maxRuns') && this.#runs >= this.#number('maxRuns')) return `maxRuns (${this.#number('maxRuns')})`;
-    const isLate = applies('budgetMs') && performance.now() >= this.#endsAt;
+    const extraMs = this.#options.budgetMs === undefined ? this.#resized.realMs : 0;
+    const isLate = applies('budgetMs') && performance.now() >= this.#endsAt + extraMs;
     return isLate ? `budgetMs (${formatDuration(this.#number('budgetMs'))})` : null;
   }
 
   #number(name: keyof typeof DEFAULTS): number {
     return this.#options[name] ?? DEFAULTS[name];
+  }
+
+  async #runInSearch(faults: readonly Fault[]): Promise<RunResult> {
+    const [startedAt, virtualMs] = [performance.now(), Math.max(...faults.map(resizedMsOf))];
+    const result = await this.#run(faults);
+    this.#resized.virtualMs += virtualMs;
+    if (virtualMs > 0) this.#resized.realMs += performance.now() - startedAt;
+    return result;
   }
 
   #run(faults: readonly Fault[], checksTest = false): Promise<RunResult> {
@@ -188,7 +221,9 @@ export class TestSearch {
       // The test runner's own timers and messages get their turn between two runs.
       await new Promise((resolve) => setImmediate(resolve));
       this.#options.signal?.throwIfAborted();
-      return new ExploreRun(this.#setting, faults).run(checksTest);
+      const run = await new ExploreRun(this.#setting, faults).run(checksTest);
+      for (const name of run.spared) this.#spared.add(name);
+      return run;
     });
     lastRun = result.then(ignore, ignore);
     return result;

@@ -6,6 +6,7 @@ import { RpcError } from '../../base/errors.ts';
 import { setRetry } from '../../client/call-errors.ts';
 import { KeptLease } from '../../client/kept-leases.ts';
 import { OwnedName } from '../../client/lock/locks.ts';
+import { Mirror } from '../../client/recipes/mirror.ts';
 import { describeCall, describeResult, stringifyArguments } from './call-text.ts';
 import { captureSite, type Site } from './source-line.ts';
 import { noteIfAborted } from './store-errors.ts';
@@ -17,6 +18,7 @@ export interface CallOrigin {
   readonly deadlineMs?: number | undefined;
   /** The node that the caller has chosen. */
   readonly node?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface CallPlan extends CallOrigin {
@@ -25,7 +27,6 @@ export interface CallPlan extends CallOrigin {
   readonly requests: readonly string[];
   readonly isWrite: boolean;
   readonly key?: string | undefined;
-  readonly signal?: AbortSignal | undefined;
 }
 
 export interface CallTracer {
@@ -38,6 +39,7 @@ export interface CallTracer {
   /** Counts results that a callback gets, and calls it at once unless a fault at one of them holds the program. */
   deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown>;
   noteWatch(coversAllKeys: boolean): void;
+  noteMirror(mirror: Mirror, origin: CallOrigin): void;
 }
 
 type Method = (...args: unknown[]) => never;
@@ -84,7 +86,7 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
     if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     if (name === 'mirror') tracer.noteWatch(first === '');
     const { node, signal } = Object(args.at(-1));
-    const origin = { text, site, node, deadlineMs: deadlineIn(args) };
+    const origin = { text, site, node, signal, deadlineMs: deadlineIn(args) };
     if (name === 'watch') return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
     if (isStream) return traceStream(origin, tracer, method(...args));
     if (requests === undefined) return tracer.within(origin, () => method(...args));
@@ -95,7 +97,7 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
     }
     const key = ON_ONE_KEY.includes(name) ? String(first) : undefined;
-    const plan = { ...origin, input: stringifyArguments(args), requests, isWrite: requests !== READS, key, signal };
+    const plan = { ...origin, input: stringifyArguments(args), requests, isWrite: requests !== READS, key };
     return traceCall(plan, tracer, () => method(...args), name === 'campaign' ? subject : args.slice(0, 1));
   };
 }
@@ -113,6 +115,7 @@ async function traceCall(
 ): Promise<unknown> {
   try {
     const result = await tracer.call(plan, run);
+    if (result instanceof Mirror) tracer.noteMirror(result, plan);
     if (result instanceof KeptLease) return trace(result, tracer, [result.id]);
     return result instanceof OwnedName ? trace(result, tracer, subject) : result;
   } catch (error) {

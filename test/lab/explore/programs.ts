@@ -1,7 +1,7 @@
 /** Small programs with bugs that users of such stores report. Each has a naive and a careful form. */
 import assert from 'node:assert/strict';
 import { type RaftKvClient, RpcError } from '../../../src/cli/client-library.ts';
-import type { World } from '../../../src/cli/testing/testing-library.ts';
+import type { ExploreFaultKind, World } from '../../../src/cli/testing/testing-library.ts';
 
 type Test = (world: World, isCareful: boolean) => Promise<void>;
 
@@ -101,7 +101,7 @@ const twoLeaders: Test = async (world, isCareful) => {
       await using term = await client.election('scheduler').campaign(name, { ttlMs: 2_000 });
       for (let tick = 0; tick < 5 && !(isCareful && term.signal.aborted); tick += 1) {
         write(`${name} with token ${term.token}`, term.token);
-        await new Promise((resolve) => setTimeout(resolve, 700));
+        await world.sleep(700);
       }
     });
   await Promise.all([schedule('a'), schedule('b')]);
@@ -189,6 +189,23 @@ const emptyListing: Test = async (world, isCareful) => {
     return users;
   });
   assert.notEqual(count, 0);
+};
+
+/** The kind of fault with which a search without hints breaks each program. */
+export const KINDS: Readonly<Record<string, ExploreFaultKind>> = {
+  'a repeated write': 'lose-reply',
+  'a missing fence': 'pause',
+  'two writes that should be one': 'lose-reply',
+  'a gap between list and watch': 'pause-after',
+  'a watch that dies at a compaction': 'compact',
+  'two leaders': 'cut-off',
+  'a lost update': 'delay',
+  'a mail that is sent twice': 'crash-before',
+  'a stale read that decides': 'lag',
+  'a mirror that is taken to be current': 'lag',
+  'an error that is swallowed after the last attempt': 'outage',
+  'a failed listing that is taken for an empty one': 'lose-request',
+  'a lock that is never released': 'lose-reply',
 };
 
 export const PROGRAMS: Readonly<Record<string, Test>> = {

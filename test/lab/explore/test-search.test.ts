@@ -6,11 +6,11 @@ import { dirname } from 'node:path';
 import timers, { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ExploreFaultKind, type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
+import { type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
-import { PROGRAMS } from './programs.ts';
+import { KINDS, PROGRAMS } from './programs.ts';
 
 type Test = (world: World) => unknown;
 type Failure = Error & { readonly replay: string; readonly file: string };
@@ -26,23 +26,6 @@ const failureOf = (test: Test, options: ExploreOptions = {}): Promise<Failure> =
   );
 
 const putOnce: Test = (world) => world.spawn('app', (client) => client.put('k', 'v'));
-
-/** The kind of fault with which a search without hints breaks each program. Only full searches try the other kinds first. */
-const KINDS: Readonly<Record<string, ExploreFaultKind>> = {
-  'a repeated write': 'lose-reply',
-  'a missing fence': 'pause',
-  'two writes that should be one': 'lose-reply',
-  'a gap between list and watch': 'pause-after',
-  'a watch that dies at a compaction': 'compact',
-  'two leaders': 'cut-off',
-  'a lost update': 'delay',
-  'a mail that is sent twice': 'crash-before',
-  'a stale read that decides': 'lag',
-  'a mirror that is taken to be current': 'lag',
-  'an error that is swallowed after the last attempt': 'outage',
-  'a failed listing that is taken for an empty one': 'lose-request',
-  'a lock that is never released': 'lose-reply',
-};
 
 describe.each(Object.entries(PROGRAMS))('%s', (name, test) => {
   it('is found and reduced to one fault, which the careful form survives', async () => {
@@ -291,9 +274,10 @@ describe('its limits', () => {
 
   it('says what it has covered, and when it was cut short', async () => {
     const whole = await explore(putOnce, { ...QUIET, combinations: 3, faults: '0.5.0' });
-    expect(whole.summary).toBe(
+    expect(whole.summary.split('\n')).toEqual([
       'explore found no failure in 14 runs: every single fault of the chosen kinds at 1 call, and 3 random combinations.',
-    );
+      'Faults were cut short at 1 place (late-request). The test has returned before their end. Await world.heal() before its assertions.',
+    ]);
     const cut = await explore(putOnce, { ...QUIET, maxRuns: 3 });
     expect(cut).toMatchObject({ isComplete: false, runs: 3, summary: expect.stringMatching(/1 of \d+ .*CUT SHORT by maxRuns/) });
     expect(cut.summary).toMatch(/never tried:\n {2}app put at \S+test\.ts:\d+: delay, crash-before, /);
