@@ -1,3 +1,4 @@
+import { formatAge } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults } from '../../lab/explore/faults.ts';
@@ -7,17 +8,19 @@ import {
   describeOutcome,
   describeOutputs,
   describePlaces,
+  describeSkipped,
   formatCoverage,
   formatRepeatCommand,
   formatRequests,
 } from './report.ts';
-import { ANY_WRITE } from './request-injector.ts';
+import { ANY_WRITE, HOLD_KINDS } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
 
 /** Without `--max-runs`, the search makes at most this many runs after its first round. */
 const LATER_RUNS = 100;
 const COMBINATIONS = 10;
+const NEVER_CRASHED = 'The command was never crashed. If it may be killed and started again, add --restart.';
 
 export interface Finding {
   readonly verdict: 'passed' | 'incomplete' | 'unusable' | 'failed' | 'interrupted';
@@ -42,6 +45,8 @@ export class CommandSearch {
   #first: TrialResult | null = null;
   #runs = 0;
   #laterRuns = 0;
+  /** The runs without a hold, from which the time of the others is estimated. */
+  readonly #timed = { runs: 0, totalMs: 0 };
   /** Whether the reply to a write was lost in the run that aimed at it, by its number in the first run. */
   readonly #aimedWrites = new Map<number, boolean>();
 
@@ -67,7 +72,16 @@ export class CommandSearch {
     const missed = this.#missedWrites;
     const writes = this.#first?.writes.map(({ text }) => text) ?? [];
     const tried = this.#aimedWrites.size - missed.length;
-    return { runs: this.#runs, writes, tried, missed, singleFaults, combinations, places: coverage.places };
+    return {
+      runs: this.#runs,
+      writes,
+      tried,
+      missed,
+      singleFaults,
+      combinations,
+      places: coverage.places,
+      omissions: this.#describeOmissions(),
+    };
   }
 
   async replay(faults: readonly Fault[]): Promise<Finding> {
@@ -132,13 +146,44 @@ export class CommandSearch {
   }
 
   async #run(faults: readonly Fault[]): Promise<TrialResult> {
-    this.#options.onRun(`Run ${this.#runs + 1}: ${formatFaults(faults)}`, this.#search.coverage.places);
+    const leftMs = this.#estimateLeftMs();
+    const left = leftMs === 0 ? '' : ` (about ${formatAge(Math.max(leftMs, 1_000))} left)`;
+    this.#options.onRun(`Run ${this.#runs + 1}${left}: ${formatFaults(faults)}`, this.#search.coverage.places);
+    const startedAt = performance.now();
     const run = await this.#options.runTrial(faults);
+    if (!faults.some(({ kind }) => HOLD_KINDS.includes(kind))) {
+      this.#timed.runs += 1;
+      this.#timed.totalMs += performance.now() - startedAt;
+    }
     this.#runs += 1;
     this.#first ??= run;
     const write = findLostWrite(faults, this.#first);
     if (write !== null) this.#aimedWrites.set(write, run.schedule.hits.length > 0);
     return run;
+  }
+
+  /** The time that the search still needs if it finds nothing, with the run that is about to start. It is 0 outside of a search. */
+  #estimateLeftMs(): number {
+    const { combinations, singles } = this.#search.plan;
+    const { maxRuns } = this.#options;
+    const firstRound = singles.filter(({ repetition }) => repetition === 0).length;
+    // `#laterRuns` already counts the run that is about to start.
+    const allowed = maxRuns === null ? firstRound + LATER_RUNS - Math.max(0, this.#laterRuns - 1) : maxRuns - this.#runs;
+    const runs = Math.min(singles.length + combinations, allowed);
+    if (runs <= 0) return 0;
+    const holdsMs = singles.slice(0, runs).reduce((sum, { opening }) => sum + (opening.holdMs ?? 0), 0);
+    return (runs * this.#timed.totalMs) / this.#timed.runs + holdsMs;
+  }
+
+  #describeOmissions(): readonly string[] {
+    if (this.#first === null || this.#search.singleFaults.total === 0) return [];
+    const { kinds } = this.#options;
+    const isSpared = !this.#setting.restart && kinds !== FIRST_RELEASE && kinds.includes('crash');
+    return [
+      ...(isSpared ? [NEVER_CRASHED] : []),
+      ...this.#search.describeOmissions(`the end of the ${this.#setting.driver === null ? 'command' : 'driver'}`),
+      ...describeSkipped(this.#first),
+    ];
   }
 
   #findLimit(isFirstRound: boolean): string | null {
@@ -153,7 +198,7 @@ export class CommandSearch {
     const faults = `${singleFaults.tried} of ${formatCountWithNoun(singleFaults.total, 'single fault')}`;
     const covered = `${faults} at ${formatCountWithNoun(coverage.places.length, 'place')}, and ${formatCountWithNoun(combinations, 'combination')}`;
     const head = `No failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.`;
-    return [head, ...notes, ...coverage.describeUntried(), '', ...formatCoverage(coverage.places)];
+    return [head, ...notes, ...this.#describeOmissions(), ...coverage.describeUntried(), '', ...formatCoverage(coverage.places)];
   }
 
   #describePass({ writes }: TrialResult): Finding {

@@ -3,9 +3,10 @@ import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
-import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
+import { formatWithCommas } from '../../base/text/wording.ts';
+import { listPlaces, type Mark, type PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { FAULT_KINDS, FAULT_MARK, type Fault, formatFaults } from '../../lab/explore/faults.ts';
-import { ANY_WRITE } from './request-injector.ts';
+import { ANY_WRITE, MAX_REPETITIONS } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
 
@@ -56,6 +57,15 @@ export function formatRequests({ requests }: TrialResult): readonly string[] {
 export function describePlaces({ requests }: TrialResult): readonly string[] {
   const last = new Map(requests.map(({ place, number }) => [place, `  ${place}#${number}`]));
   return last.size === 0 ? [] : ['Its last request at each place was:', ...last.values()];
+}
+
+export function describeSkipped({ skipped: { outsidePrefix, repeated } }: TrialResult): readonly string[] {
+  const describe = (places: ReadonlySet<string>, start: string): readonly string[] =>
+    places.size === 0 ? [] : [`${start}: ${listPlaces([...places])}.`];
+  return [
+    ...describe(outsidePrefix, '--prefix has left out requests at'),
+    ...describe(repeated, `Faults fit only the first ${formatWithCommas(MAX_REPETITIONS)} requests at`),
+  ];
 }
 
 export function describeOutcome({ exitCode, step, timedOut }: ProcessOutcome, { timeoutMs }: TrialSetting): string {

@@ -6,12 +6,13 @@ import { formatDuration } from '../../base/text/duration.ts';
 import { pause, poll } from '../../base/wait.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import { compactHistory } from '../../lab/explore/compact-history.ts';
-import { FaultSchedule } from '../../lab/explore/fault-schedule.ts';
-import { type Fault, kindsAt, type Moment } from '../../lab/explore/faults.ts';
+import { FaultSchedule, type HoldOf } from '../../lab/explore/fault-schedule.ts';
+import { type Fault, type FaultKind, kindsAt, type Moment } from '../../lab/explore/faults.ts';
 import { describeWrite } from '../../store/fault/client-write.ts';
 import { SILENCE_MS } from '../../store/net/clients/client-link.ts';
 import type { HeldCall, HoldVerdict } from '../../store/wire/hold-methods.ts';
 import { HoldingNode } from './holding-node.ts';
+import { LeaseTable } from './lease-table.ts';
 import { placeOf } from './places.ts';
 
 /** The target that counts all committed writes, as `--only` does. */
@@ -29,6 +30,9 @@ const UNTIL_HEALED_MS = 60_000;
 const EXECUTION_MS = 500;
 /** Further repetitions at a place pass unrecorded, so that a busy loop cannot fill the memory. */
 export const MAX_REPETITIONS = 1_000;
+export const HOLD_KINDS: readonly FaultKind[] = ['pause', 'cut-off'];
+const LEASE_TOO_LONG = `A hold lasts at most ${formatDuration(OUTAGE.maxMs)}, which is less than the lease. Give the test shorter leases.`;
+const NO_OWN_LEASE = `The connection had used no lease, so it was held for only ${formatDuration(OUTAGE.minMs)}.`;
 const WATCH_METHODS = ['watch', 'watch-event', 'observe'];
 
 export interface RecordedRequest {
@@ -75,6 +79,8 @@ export class RequestInjector {
   readonly requests: RecordedRequest[] = [];
   /** The writes in the order of their commits. */
   readonly writes: RecordedRequest[] = [];
+  /** The places with requests that no fault could strike, because of the prefix or because there were too many. */
+  readonly skipped = { outsidePrefix: new Set<string>(), repeated: new Set<string>() };
   /** The `performance.now()` at which all faults so far are over. */
   quietAt = 0;
   readonly #options: RequestInjectorOptions;
@@ -89,9 +95,9 @@ export class RequestInjector {
   readonly #late = new Set<{ readonly earlierWrites: number; readonly deliver: () => Promise<unknown> }>();
   readonly #work = new Set<Promise<unknown>>();
   readonly #errors: unknown[] = [];
+  readonly #leases = new LeaseTable();
   #watchGap: Promise<unknown> | null = null;
   #watchesAllKeys = false;
-  #longestLeaseMs = 0;
 
   constructor(options: RequestInjectorOptions) {
     this.#options = options;
@@ -143,13 +149,18 @@ export class RequestInjector {
     const connection = this.#connections.get(`${node.id} ${id}`) ?? { number: this.#connections.size + 1, leases: new Set() };
     this.#connections.set(`${node.id} ${id}`, connection);
     for (const lease of request.leases) connection.leases.add(lease);
-    this.#longestLeaseMs = Math.max(this.#longestLeaseMs, request.ttlMs);
+    this.#leases.note(connection.number, request);
     this.#watchesAllKeys ||= request.method === 'watch' && ['', '\0'].includes(request.keys[0] ?? '');
     const call = { node, connection, record: null, isLate: false, isExecuted: false };
     const { prefix } = this.#options;
     const place = placeOf(request);
     const number = (this.#counts.get(place) ?? 0) + 1;
-    if (number > MAX_REPETITIONS || (prefix !== null && !request.keys.some((key) => key.startsWith(prefix)))) return call;
+    const isOutside = prefix !== null && !request.keys.some((key) => key.startsWith(prefix));
+    if (isOutside || number > MAX_REPETITIONS) {
+      const skipped = isOutside ? this.skipped.outsidePrefix : this.skipped.repeated;
+      if (skipped.size < MAX_REPETITIONS) skipped.add(place);
+      return call;
+    }
     this.#counts.set(place, number);
     const atMs = Math.round(performance.now() - this.#startedAt);
     const record = { atMs, connection: connection.number, place, number, text: describeWrite(client, request), faults: [] };
@@ -157,12 +168,12 @@ export class RequestInjector {
     return { ...call, record };
   }
 
-  #findDue({ record }: Call, { request, stage }: HeldCall): readonly Fault[] {
+  #findDue({ connection, record }: Call, { request, stage }: HeldCall): readonly Fault[] {
     if (record === null) return [];
     const { isWrite, method, readsHistory } = request;
     const isWatch = WATCH_METHODS.includes(method);
     const mayCrash = this.#options.crash !== null;
-    const hasLease = this.#longestLeaseMs > 0;
+    const hasLease = this.#leases.longestMs > 0;
     // A lease that is granted late holds no key, and expires by itself.
     const changesKeys = isWrite && method !== 'lease-grant';
     const moments: Partial<Record<Moment<'command'>, boolean>> =
@@ -184,7 +195,23 @@ export class RequestInjector {
           };
     const { number, place } = record;
     const counted = moments['write-reply'] ? this.schedule.due(['lose-reply'], ANY_WRITE, this.writes.length, place) : [];
-    return [...counted, ...this.schedule.due(kindsAt('command', moments), place, number, place)];
+    return [...counted, ...this.schedule.due(kindsAt('command', moments), place, number, place, this.#holdOf(connection))];
+  }
+
+  /** The search holds a connection past its own leases. A replay line without a length means past all leases. */
+  #holdOf({ number }: Connection): HoldOf {
+    const holdMs = holdMsPast(this.#leases.longestMsOf(number));
+    const ms = holdMs === holdMsPast(this.#leases.longestMs) ? undefined : holdMs;
+    return (kind) => (HOLD_KINDS.includes(kind) ? { holdMs, ms } : null);
+  }
+
+  /** Returns the length of a pause or a cut-off, and its words in the report. */
+  #beginHold(fault: Fault, { number }: Connection): { readonly ms: number; readonly text: string } {
+    const ms = fault.ms ?? holdMsPast(this.#leases.longestMs);
+    const ownMs = this.#leases.longestMsOf(number);
+    const isPastLeases = ms > (ownMs || this.#leases.longestMs);
+    if (!isPastLeases) this.schedule.shortfalls.push({ reason: ownMs === 0 ? NO_OWN_LEASE : LEASE_TOO_LONG });
+    return { ms, text: `${formatDuration(ms)}${isPastLeases ? ', past its leases' : ''}` };
   }
 
   async #waitForOtherFaults({ connection }: Call, { request, stage }: HeldCall): Promise<HoldVerdict> {
@@ -203,7 +230,6 @@ export class RequestInjector {
   async #strike(fault: Fault, call: Call, held: HeldCall): Promise<HoldVerdict> {
     this.schedule.noteHit(fault);
     const report = (text: string): void => void call.record?.faults.push(text);
-    const outageMs = clamp(this.#longestLeaseMs + OUTAGE.pastLeaseMs, OUTAGE.minMs, OUTAGE.maxMs);
     const isWatch = WATCH_METHODS.includes(held.request.method);
     switch (fault.kind) {
       case 'lose-reply':
@@ -230,13 +256,17 @@ export class RequestInjector {
         this.#watchGap = this.#wait(WATCH_GAP_MS).then(() => this.#compact());
         this.#track(this.#watchGap);
         return this.#breakWatch(call, held);
-      case 'pause':
-        report(`its connection is held for ${formatDuration(outageMs)}, past the leases`);
-        return this.#block(call, held, outageMs, 'pass');
-      case 'cut-off':
-        report(`its connection is then cut off for ${formatDuration(outageMs)}, past the leases`);
-        this.#track(this.#block(call, held, outageMs, 'close'));
+      case 'pause': {
+        const { ms, text } = this.#beginHold(fault, call.connection);
+        report(`its connection is held for ${text}`);
+        return this.#block(call, held, ms, 'pass');
+      }
+      case 'cut-off': {
+        const { ms, text } = this.#beginHold(fault, call.connection);
+        report(`its connection is then cut off for ${text}`);
+        this.#track(this.#block(call, held, ms, 'close'));
         return 'pass';
+      }
       default:
         report(`the program crashes ${fault.kind === 'crash' ? 'after' : 'before'} it`);
         await this.#options.crash?.();
@@ -288,5 +318,7 @@ export class RequestInjector {
     return pause(ms, this.#stopping.signal);
   }
 }
+
+const holdMsPast = (leaseMs: number): number => clamp(leaseMs + OUTAGE.pastLeaseMs, OUTAGE.minMs, OUTAGE.maxMs);
 
 const untilExecuted = (call: Call): Promise<unknown> => poll(() => call.isExecuted, { timeoutMs: EXECUTION_MS, intervalMs: 5 });

@@ -35,6 +35,7 @@ export interface TrialResult {
   readonly schedule: FaultSchedule;
   readonly requests: readonly RecordedRequest[];
   readonly writes: readonly RecordedRequest[];
+  readonly skipped: RequestInjector['skipped'];
   /** The processes that have run, in the order of their starts. */
   readonly steps: readonly ProcessOutcome[];
   readonly failed: ProcessOutcome | null;
@@ -88,9 +89,9 @@ export class Trial {
   async run(): Promise<TrialResult> {
     const failed = await this.#runSteps().finally(() => this.#cleanUp());
     this.#setting.signal.throwIfAborted();
-    const { requests, schedule, writes } = this.#injector;
+    const { requests, schedule, skipped, writes } = this.#injector;
     const steps = await Promise.all(this.#processes.map(({ outcome }) => outcome));
-    return { requests, schedule, writes, steps, failed, hasGivenUp: this.#hasGivenUp };
+    return { requests, schedule, skipped, writes, steps, failed, hasGivenUp: this.#hasGivenUp };
   }
 
   /** Resolves with the step that has failed. */
