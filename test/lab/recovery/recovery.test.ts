@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
-import { searchSize } from '../../support/search-size.ts';
+import { searchCases, searchSize } from '../../support/search-size.ts';
 import { RecoveryRun } from './run.ts';
+
+/** In these seeds, two disks survive and one of them has fallen behind. Few others have that. */
+const TWO_SURVIVORS = searchCases([75, 85, 91, 94], [75]);
 
 it('a recovery over the network leaves one cluster, with every surviving write', async () => {
   const hasBegun: boolean[] = [];
-  for (let seed = 1; seed <= searchSize(30, 16); seed += 1)
+  for (const seed of [...TWO_SURVIVORS, ...Array.from({ length: searchSize(30, 16) }, (_, at) => at + 1)])
     hasBegun.push(await new RecoveryRun(seed).run().catch((error) => expect.fail(`seed ${seed}: ${error}`)));
   expect(hasBegun.filter(Boolean).length).toBeGreaterThan(hasBegun.length / 2);
 });
