@@ -11,7 +11,7 @@ export const SHORT_PASS = ['test/process/{readme,short-pass}.test.ts', 'test/scr
 export const LONG_SOURCE_TESTS = [
   'test/console/truth.test.ts',
   'test/lab/debug/{exercise,timeline}.test.ts',
-  'test/lab/explore/test-search.test.ts',
+  'test/lab/explore/{rewrites,test-search}.test.ts',
   'test/lab/recovery/recovery.test.ts',
   'test/lab/sim/{crash-points,kept-seeds,shrink,simulation}.test.ts',
   'test/ops/backup/live.test.ts',
@@ -20,7 +20,7 @@ export const LONG_SOURCE_TESTS = [
   'test/store/net/access/token-limits.test.ts',
   'test/store/node/guard/disk-guard.test.ts',
   'test/store/raft/{empty-disk-storms,members/member-storms}.test.ts',
-  'test/store/replica/{narrow-links,state-comparison}.test.ts',
+  'test/store/replica/{cliffs,narrow-links,state-comparison}.test.ts',
   'test/store/storage/wal/full-disk.test.ts',
 ];
 

@@ -251,6 +251,8 @@ describe('the debugger', () => {
     await type('q', 'your run is not saved');
     await type('\x03', 'q quit');
     await replay();
+    // The answer opens a page if the path of the temporary folder is long, as on a Mac.
+    if (!bench.output.text.includes('q quit')) await type('\x1b', 'q quit');
     bench.input.write('q');
     await bench.ended;
   });

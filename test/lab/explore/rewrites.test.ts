@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type ExploreOptions, explore } from '../../../src/cli/testing/testing-library.ts';
-import { searchCases } from '../../support/search-size.ts';
+import { RUNS_LONG_SEARCHES } from '../../support/search-size.ts';
 import { KINDS, PROGRAMS } from './programs.ts';
 import { COMBINED_REWRITES, REWRITES, type Rewrite } from './rewrites.ts';
 
@@ -25,7 +25,7 @@ const SOME: readonly Case[] = [
   HIDDEN,
 ];
 
-it.each(searchCases(ALL, SOME))('keeps both verdicts %s: %s', { timeout: 600_000 }, async (how, name) => {
+it.each(RUNS_LONG_SEARCHES ? ALL : SOME)('keeps both verdicts %s: %s', { timeout: 600_000 }, async (how, name) => {
   const { options, wrap }: Rewrite = WAYS[how];
   const test = PROGRAMS[name] ?? expect.fail(name);
   const kind = KINDS[name] ?? expect.fail(name);
