@@ -1,6 +1,6 @@
 /** Time and timers as a value, so that the same code runs on a real machine and in the simulator. */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from './brand.ts';
-import { setLongTimeout } from './wait.ts';
+import { pause, setLongTimeout } from './wait.ts';
 
 /** Cancels a timer. It does nothing if the timer has fired. */
 export type CancelTimer = () => void;
@@ -36,14 +36,5 @@ export const realClock: Clock = {
 
 /** Resolves after `ms` on this clock, or as soon as `signal` is aborted. */
 export function sleep(clock: Pick<Clock, 'after'>, ms: number, signal?: AbortSignal): Promise<void> {
-  if (ms <= 0 || signal?.aborted === true) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      cancel();
-      signal?.removeEventListener('abort', end);
-      resolve();
-    };
-    const cancel = clock.after(ms, end);
-    signal?.addEventListener('abort', end);
-  });
+  return pause(ms, signal, clock);
 }

@@ -12,8 +12,16 @@ export function setLongTimeout(run: () => void, ms: number): () => void {
   return () => clearTimeout(timer);
 }
 
+/** The part of a `Clock` that waiting needs. */
+interface Timers {
+  now(): number;
+  after(delayMs: number, run: () => void): () => void;
+}
+
+const REAL_TIMERS: Timers = { now: () => performance.now(), after: (delayMs, run) => setLongTimeout(run, delayMs) };
+
 /** Resolves after `ms`, or as soon as `signal` is aborted. Unlike node:timers/promises, it follows the fake timers of tests. */
-export function pause(ms: number, signal?: AbortSignal): Promise<void> {
+export function pause(ms: number, signal?: AbortSignal, clock: Pick<Timers, 'after'> = REAL_TIMERS): Promise<void> {
   if (ms <= 0 || signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
     const end = (): void => {
@@ -21,12 +29,14 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    const cancel = setLongTimeout(end, ms);
+    const cancel = clock.after(ms, end);
     signal?.addEventListener('abort', end);
   });
 }
 
 interface PollOptions {
+  /** Default: the time of this process. */
+  readonly clock?: Timers;
   readonly timeoutMs: number;
   readonly intervalMs?: number;
   readonly signal?: AbortSignal;
@@ -35,14 +45,14 @@ interface PollOptions {
 /** Repeats `probe` until it returns neither null nor false. Resolves with null after the timeout or an abort. */
 export async function poll<T>(
   probe: () => T | null | false | Promise<T | null | false>,
-  { timeoutMs, intervalMs = 50, signal }: PollOptions,
+  { clock = REAL_TIMERS, timeoutMs, intervalMs = 50, signal }: PollOptions,
 ): Promise<T | null> {
-  const deadline = performance.now() + timeoutMs;
+  const deadline = clock.now() + timeoutMs;
   while (signal?.aborted !== true) {
     const answer = await probe();
     if (answer !== null && answer !== false) return answer;
-    if (performance.now() > deadline) break;
-    await pause(intervalMs, signal);
+    if (clock.now() > deadline) break;
+    await pause(intervalMs, signal, clock);
   }
   return null;
 }

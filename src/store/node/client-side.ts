@@ -7,7 +7,7 @@ import { ReadPacer } from '../net/api/read-pacer.ts';
 import { WatchRegistry } from '../net/api/watch-registry.ts';
 import { NO_LIFE } from '../net/clients/client-name.ts';
 import { ClientTable } from '../net/clients/client-table.ts';
-import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
+import type { EtcdPortOptions } from '../net/etcd-api/port.ts';
 import type { ClientIdentity } from '../net/handshake-authenticator.ts';
 import type { CallAdmission } from '../net/rpc/call-admission.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
@@ -18,7 +18,7 @@ import type { MemberStatus } from '../replica/status.ts';
 import type { NodeCredentials } from './config/credentials.ts';
 import type { LoadedNodeConfig } from './config/load-config.ts';
 import type { PublishedFaults } from './faults/published-faults.ts';
-import type { NodeListener } from './host.ts';
+import type { EtcdListener, NodeListener } from './host.ts';
 import type { NodeContext } from './node-context.ts';
 import type { PeerSide } from './peer-side.ts';
 import { ReplicaService, type ReplicaServiceOptions } from './replica-service.ts';
@@ -41,7 +41,7 @@ export class ClientSide {
     readonly watches: WatchRegistry;
   };
   readonly #limitedCalls = new WeakMap<TokenLimits, LimitedCalls>();
-  #etcd: EtcdPort | null = null;
+  #etcd: EtcdListener | null = null;
 
   constructor(
     context: NodeContext,
@@ -73,7 +73,7 @@ export class ClientSide {
   }
 
   /** Null unless the node serves etcd's API. */
-  get etcd(): EtcdPort | null {
+  get etcd(): EtcdListener | null {
     return this.#etcd;
   }
 
@@ -102,12 +102,13 @@ export class ClientSide {
     { authenticator }: NodeListener,
     shared: Pick<EtcdPortOptions, 'admission' | 'pages'>,
   ): Promise<void> {
-    const { loaded, limits, metrics, wireLog } = this.#context;
+    const { host, loaded, limits, metrics, wireLog } = this.#context;
     const { config, configuredMembers = config.members, etcdTls: tls = loaded.tls } = loaded;
     const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.#context.id)?.url ?? '');
-    const { EtcdPort } = await import('../net/etcd-api/port.ts');
-    const etcd = new EtcdPort({
+    const options: EtcdPortOptions = {
       ...this.#api,
+      clock: host.clock,
+      randomHex: (bytes) => host.randomHex(bytes),
       host: config.listen.host,
       port,
       tls,
@@ -122,7 +123,8 @@ export class ClientSide {
       measure: metrics.measureCall,
       log: wireLog,
       onBug: this.#onBug,
-    });
+    };
+    const etcd = host.etcdApi?.createPort(options) ?? new (await import('../net/etcd-api/port.ts')).EtcdPort(options);
     await etcd.listen();
     this.#etcd = etcd;
   }
@@ -154,6 +156,7 @@ export class ClientSide {
           if (this.#peerSide.replica.members.addresses.has(peer)) this.#context.health?.links.noteFailedStart(peer, error);
         },
         credentials,
+        etcdCalls: host.etcdApi,
         heldCalls: this.#clients.heldCalls,
         hostNames,
         listClients,

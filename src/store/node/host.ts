@@ -7,7 +7,9 @@ import type { Clock } from '../../base/clock.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { FaultyTransport } from '../fault/faulty-transport.ts';
 import type { KvCommand } from '../kv/commands.ts';
+import type { EtcdCalls } from '../net/api/client-api.ts';
 import type { AppliedCommandReply } from '../net/api/service.ts';
+import type { EtcdPort, EtcdPortOptions } from '../net/etcd-api/port.ts';
 import type { AuthenticatedCaller } from '../net/handshake-authenticator.ts';
 import type { PeerHost } from '../net/peers/peer-socket.ts';
 import type { RpcHandler } from '../net/rpc/rpc-handler.ts';
@@ -42,6 +44,8 @@ export interface NodeHost extends PeerHost {
   /** Writes the files beside node.json. */
   readonly configDisk: Disk;
   readonly probe?: NodeProbe;
+  /** Absent on a real host, whose node loads that code when it needs it. Loading takes real time. */
+  readonly etcdApi?: EtcdApiHost | undefined;
   /** Returns a source with a new seed. */
   createRandom(): RandomSource;
   /** Returns `bytes` random bytes as hexadecimal digits. */
@@ -75,6 +79,12 @@ export type NodeListener = Pick<
   NodeWebSocketServer,
   'authenticator' | 'close' | 'port' | 'replaceCredentials' | 'replaceMembers'
 >;
+
+export type EtcdListener = Pick<EtcdPort, 'announceStop' | 'close' | 'isDrained' | 'listen' | 'replaceCredentials' | 'status'>;
+
+export interface EtcdApiHost extends EtcdCalls {
+  createPort(options: EtcdPortOptions): EtcdListener;
+}
 
 export type MemoryMonitor = Pick<MemoryLimitMonitor, 'fileBytes' | 'uses'>;
 

@@ -36,6 +36,8 @@ import { createTransactionHandlers } from './transaction-api.ts';
 import { createViewHandlers } from './view-api.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
+export type EtcdCalls = Pick<typeof import('../etcd-api/leader-calls.ts'), 'answerForwardedCall'>;
+
 export interface PublicHandlerOptions {
   readonly self: NodeId;
   readonly clusterId: string;
@@ -65,6 +67,8 @@ export interface PublicHandlerOptions {
   readonly trustDisk?: () => Promise<boolean>;
   /** The least time between a client's background calls. Default: clients poll at their own pace. */
   readonly pollMs?: () => number;
+  /** Default: the module is loaded at the first call. */
+  readonly etcdCalls?: EtcdCalls | undefined;
   /** Default: a new registry. */
   readonly watches?: WatchRegistry;
   /** Default: a new counter. */
@@ -85,7 +89,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
       : new LeaderCallRouter(options.self, options.service, options.forwarder, options.clock);
   const { pace = (_, answer) => answer() } = options;
   const calls = new ReplicatedCalls(options.service, router, pace);
-  let etcdCalls: Promise<typeof import('../etcd-api/leader-calls.ts')> | undefined;
+  let etcdCalls: Promise<EtcdCalls> | undefined;
   const methods: Methods = {
     ...readMethods(options.service, router, pace),
     ...writeMethods(options.service, calls),
@@ -95,7 +99,7 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...watchMethods(options.watches ?? new WatchRegistry(options.service, options.clock)),
     // Any member may lead, also one that does not serve that API itself.
     'etcd.call': async (params, connection) => {
-      etcdCalls ??= import('../etcd-api/leader-calls.ts');
+      etcdCalls ??= Promise.resolve(options.etcdCalls ?? import('../etcd-api/leader-calls.ts'));
       const result = await (await etcdCalls).answerForwardedCall(options.service, params, { connection });
       return result.response.length > MAX_UNPACED_UNITS ? pace(connection, () => result) : result;
     },

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
@@ -12,6 +11,12 @@ import type { LeaderRoute, Response } from './leader-route.ts';
 import { ETCD_NEEDS } from './needs.ts';
 import { isSerializable } from './requests.ts';
 
+export interface AccessCheckOptions {
+  readonly service: Pick<NodeKvService, 'peek'>;
+  readonly log: NetworkLogger;
+  readonly randomHex: (bytes: number) => string;
+}
+
 const NO_KEYS: ReadonlySet<string> = new Set();
 
 /**
@@ -22,8 +27,10 @@ export class AccessCheck {
   readonly #service: Pick<NodeKvService, 'peek'>;
   readonly #leader: Pick<LeaderRoute, 'confirm'>;
   readonly #log: NetworkLogger;
+  readonly #randomHex: AccessCheckOptions['randomHex'];
 
-  constructor(service: Pick<NodeKvService, 'peek'>, leader: Pick<LeaderRoute, 'confirm'>, log: NetworkLogger) {
+  constructor({ service, log, randomHex }: AccessCheckOptions, leader: Pick<LeaderRoute, 'confirm'>) {
+    this.#randomHex = randomHex;
     this.#service = service;
     this.#leader = leader;
     this.#log = log;
@@ -47,10 +54,14 @@ export class AccessCheck {
       if (!readsLeases && !isSerializable(method, request)) await this.#leader.confirm(call);
       throw refusal;
     }
-    if (method === 'LeaseGrant') return respond(withOwnId(request, limits) as never);
+    if (method === 'LeaseGrant') return respond(this.#withOwnId(request, limits) as never);
     if (method !== 'LeaseTimeToLive') return respond(request);
     const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
     return { ...lease, keys: lease.keys?.filter((key) => limits.rights.allowsKey('read', bytesToText(key))) ?? [] } as Response;
+  }
+
+  #withOwnId({ TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
+    return { ID: BigInt(limits.createLeaseId(this.#randomHex)), TTL };
   }
 
   #passes(limits: TokenLimits, method: MethodName, needs: readonly Need<string>[] | undefined): boolean {
@@ -75,8 +86,4 @@ export class AccessCheck {
 function refuseChosenId(method: MethodName, request: object, { name }: TokenLimits): EtcdError | null {
   if (method !== 'LeaseGrant' || (request as RequestOf<'LeaseGrant'>).ID === 0) return null;
   return ownError('denied', `permission denied: the token "${name}" may not choose the id of a lease; send 0`);
-}
-
-function withOwnId({ TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
-  return { ID: BigInt(limits.createLeaseId((bytes) => randomBytes(bytes).toString('hex'))), TTL };
 }

@@ -1,6 +1,6 @@
 /** etcd's methods, apart from their transport: which node answers each, and what it waits for. */
 
-import { randomUUID } from 'node:crypto';
+import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { poll } from '../../../base/wait.ts';
 import type { RangeRequest, RangeResponse, ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
@@ -9,10 +9,9 @@ import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/service
 import type { PaceRead } from '../api/read-pacer.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { WatchRegistry } from '../api/watch-registry.ts';
-import { AccessCheck } from './access-check.ts';
+import { AccessCheck, type AccessCheckOptions } from './access-check.ts';
 import { type Call, timeLeftMs, waitsForTurn } from './call.ts';
 import { EtcdCluster, type EtcdClusterOptions } from './cluster.ts';
-import type { EtcdConnection } from './connection.ts';
 import { type EtcdError, etcdError, ownError, toEtcdError } from './errors.ts';
 import { LeaderRoute, type Response } from './leader-route.ts';
 import { LockService } from './lock-service.ts';
@@ -23,7 +22,8 @@ import { mapSlices, type PaceStep } from './slices.ts';
 import { EtcdStreams } from './streams.ts';
 import { hasChangedKeys } from './writes.ts';
 
-export interface EtcdApiOptions extends EtcdClusterOptions, OpenCallOptions {
+export interface EtcdApiOptions extends EtcdClusterOptions, OpenCallOptions, AccessCheckOptions {
+  readonly clock: Clock;
   readonly service: NodeKvService;
   readonly watches: Pick<WatchRegistry, 'follow'>;
   readonly needsLogin: boolean;
@@ -54,24 +54,28 @@ export class EtcdApi {
   readonly #leader: LeaderRoute;
   readonly #access: AccessCheck;
   readonly #open: OpenCalls;
+  readonly clock: Clock;
   readonly streams: EtcdStreams;
   /** Calls and messages of streams since the start, by method. */
   readonly calls: Record<string, number> = {};
 
   constructor(options: EtcdApiOptions) {
     this.#options = options;
+    this.clock = options.clock;
     this.#service = options.service;
     this.#cluster = new EtcdCluster(options);
     this.#locks = new LockService({
+      clock: options.clock,
       watches: options.watches,
       leases: () => this.#service.peek().leaseIds,
       run: async (method, request, call) =>
         this.#note(method, await this.#respond(method, request as never, call), call) as never,
     });
     this.#leader = new LeaderRoute(options);
-    this.#access = new AccessCheck(options.service, this.#leader, options.log);
+    this.#access = new AccessCheck(options, this.#leader);
     this.#open = new OpenCalls(options);
     this.streams = new EtcdStreams({
+      clock: options.clock,
       service: options.service,
       watches: options.watches,
       access: this.#access,
@@ -89,7 +93,7 @@ export class EtcdApi {
     void this.#cluster.learn(signal);
     void this.#open.endLeaderlessStreams(signal);
     const canRead = () => this.#service.leader() !== null && this.isHealthy(LIMITS.requestDeadlineMs);
-    this.#open.hasCaughtUp = (await poll(canRead, { timeoutMs: Number.POSITIVE_INFINITY, signal })) !== null;
+    this.#open.hasCaughtUp = (await poll(canRead, { clock: this.clock, timeoutMs: Number.POSITIVE_INFINITY, signal })) !== null;
   }
 
   endStreams(): void {
@@ -108,7 +112,7 @@ export class EtcdApi {
   explain(error: unknown): EtcdError {
     const known = toEtcdError(error);
     if (known !== null) return known;
-    const incident = randomUUID();
+    const incident = this.#options.randomHex(16);
     this.#options.log('error', 'a handler failed', { incident, detail: error instanceof Error ? error.stack : String(error) });
     this.#options.onBug(error);
     return ownError('internal', `internal error; see incident ${incident} in the node's log`);
@@ -134,7 +138,7 @@ export class EtcdApi {
   }
 
   /** Encodes a response as one part, or a range of several keys as its head and then slices of its rows. */
-  async encode<Part>(response: object, connection: EtcdConnection, encode: (part: object) => Part): Promise<readonly Part[]> {
+  async encode<Part>(response: object, connection: Call['connection'], encode: (part: object) => Part): Promise<readonly Part[]> {
     const { kvs = [] } = response as Init<RangeResponse>;
     if (kvs.length <= 1) return [encode(response)];
     const pace: PaceStep = (step) => this.#options.pace(connection, step);

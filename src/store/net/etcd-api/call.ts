@@ -1,17 +1,19 @@
 /** A call of etcd's API apart from its transport: who makes it, and for how long it is wanted. */
+import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clamp } from '../../../base/numbers.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
 import type { ClientLink } from '../clients/client-link.ts';
-import type { Caller, EtcdConnection } from './connection.ts';
+import type { Caller, ConnectionSocket, EtcdConnection } from './connection.ts';
 import { cancelledError, deadlineError, ownError } from './errors.ts';
 
 export interface Call {
-  readonly connection: EtcdConnection;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly connection: EtcdConnection<ConnectionSocket>;
   readonly caller: Caller;
   readonly link: ClientLink;
-  /** The caller's deadline, as a value of `performance.now()`; infinity if it has none. */
+  /** The caller's deadline, as a value of `clock.now()`; infinity if it has none. */
   readonly expiresAt: number;
   /** etcd's `hasleader`: fail immediately without a leader, and end a stream when it is lost. */
   readonly needsLeader: boolean;
@@ -41,20 +43,20 @@ export function waitsForTurn(method: MethodName): boolean {
 }
 
 /** Returns the deadline of a call that arrives now with this `grpc-timeout` header. */
-export function expiryOf(timeout: string | undefined): number {
+export function expiryOf(timeout: string | undefined, clock: Call['clock']): number {
   if (timeout === undefined) return Number.POSITIVE_INFINITY;
   const ms = /^\d+.$/.test(timeout) ? Number(timeout.slice(0, -1)) * (UNIT_MS[timeout.slice(-1)] ?? Number.NaN) : Number.NaN;
   if (Number.isNaN(ms)) throw ownError('internal', 'grpc-timeout must be a number and a unit, such as 5S');
-  return performance.now() + ms;
+  return clock.now() + ms;
 }
 
 /** The time that the next step of a call may take. */
-export function timeLeftMs({ expiresAt }: Call): number {
-  return clamp(Math.ceil(expiresAt - performance.now()), 1, LIMITS.requestDeadlineMs);
+export function timeLeftMs({ clock, expiresAt }: Call): number {
+  return clamp(Math.ceil(expiresAt - clock.now()), 1, LIMITS.requestDeadlineMs);
 }
 
 /** Throws if the caller has given up, so that its call is not proposed. */
 export function checkWanted(call: Call): void {
   if (call.isCancelled()) throw cancelledError();
-  if (performance.now() >= call.expiresAt) throw deadlineError();
+  if (call.clock.now() >= call.expiresAt) throw deadlineError();
 }

@@ -1,8 +1,8 @@
 /** The members and their state, as etcd's Cluster and Maintenance services report them. */
 import { createHash } from 'node:crypto';
 import type { NodeId } from '../../../base/brand.ts';
+import { type Clock, sleep } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { pause } from '../../../base/wait.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import { type Init, toInt64 } from '../../etcd-proto/schema.ts';
 import type { MemberStatus } from '../../replica/status.ts';
@@ -22,6 +22,7 @@ const LEARN_EVERY_MS = 500;
 const POLL_MS = 10;
 
 export interface EtcdClusterOptions {
+  readonly clock: Clock;
   readonly self: NodeId;
   readonly clusterId: string;
   readonly service: Pick<NodeKvService, 'members' | 'leader' | 'status'>;
@@ -64,7 +65,8 @@ export class EtcdCluster {
 
   /** Asks new members for their URLs until `signal` is aborted, so that the first list of members has them. */
   async learn(signal: AbortSignal): Promise<void> {
-    for (await pause(LEARN_EVERY_MS, signal); !signal.aborted; await pause(LEARN_EVERY_MS, signal)) {
+    const { clock } = this.#options;
+    for (await sleep(clock, LEARN_EVERY_MS, signal); !signal.aborted; await sleep(clock, LEARN_EVERY_MS, signal)) {
       const unknown = this.#options.service.members().filter(({ id }) => !this.#reports.has(id));
       await Promise.all(unknown.map((member) => this.#query(member, LIMITS.requestDeadlineMs)));
     }
@@ -122,13 +124,13 @@ export class EtcdCluster {
   }
 
   async moveLeader({ targetID }: etcd.MoveLeaderRequest, deadlineMs: number): Promise<void> {
-    const { self, service, admin } = this.#options;
+    const { self, service, admin, clock } = this.#options;
     if (service.leader()?.id !== self) throw etcdError('notLeader');
     const target = service.members().find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
     if (target === undefined) throw etcdError('badTransferee');
     if (target.id !== self) admin.transfer(target.id);
-    for (const until = performance.now() + deadlineMs; service.leader()?.id !== target.id; await pause(POLL_MS))
-      if (performance.now() > until) throw etcdError('timedOut');
+    for (const until = clock.now() + deadlineMs; service.leader()?.id !== target.id; await sleep(clock, POLL_MS))
+      if (clock.now() > until) throw etcdError('timedOut');
   }
 }
 

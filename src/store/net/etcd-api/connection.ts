@@ -2,13 +2,14 @@
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { Clock } from '../../../base/clock.ts';
+import type { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan-limits.ts';
 import type { TokenLimits } from '../access/token-limits.ts';
 import type { ClientLink } from '../clients/client-link.ts';
 import { ANONYMOUS, nameClient } from '../clients/client-name.ts';
 import type { ClientTable } from '../clients/client-table.ts';
-import type { ConnectionTable } from '../connection-table.ts';
 import { ADMIN_CERTIFICATE_UNIT, type HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import type { CallAdmission } from '../rpc/call-admission.ts';
 import type { ConnectionQueue } from '../rpc/connection-queue.ts';
@@ -24,8 +25,22 @@ export interface Caller {
 export interface LoginRules {
   readonly tokens: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'limitsOf'>;
   readonly clients: Pick<ClientTable, 'join'>;
+  readonly clock: Pick<Clock, 'now'>;
   readonly needsLogin: boolean;
   readonly needsTls: boolean;
+}
+
+export interface ConnectionSocket {
+  readonly destroyed: boolean;
+  readonly remotePort?: number | undefined;
+  destroy(): void;
+  once(event: 'close', listener: () => void): void;
+}
+
+/** The part of a `ConnectionTable` that gives a socket its place. */
+interface Places<S> {
+  readonly limit: { readonly isReached: boolean };
+  admit(socket: S, role: Caller['role']): RpcError | null;
 }
 
 /** A request to log in has only a name and a token, and is the only one that is read without a login. */
@@ -45,10 +60,10 @@ interface OpenCall {
   index: number;
 }
 
-export class EtcdConnection {
-  readonly socket: Socket;
+export class EtcdConnection<S extends ConnectionSocket = Socket> {
+  readonly socket: S;
   readonly #rules: LoginRules;
-  readonly #table: ConnectionTable;
+  readonly #table: Places<S>;
   readonly #admission: CallAdmission;
   readonly #queue: ConnectionQueue;
   /** The calls that wait for admission, oldest first. The queue holds an empty frame for each. */
@@ -76,7 +91,7 @@ export class EtcdConnection {
   /** Open watches of gRPC's health service. They keep a connection open without a login. */
   healthWatches = 0;
 
-  constructor(socket: Socket, rules: LoginRules, admission: CallAdmission, table: ConnectionTable) {
+  constructor(socket: S, rules: LoginRules, admission: CallAdmission, table: Places<S>) {
     this.socket = socket;
     this.#rules = rules;
     this.#table = table;
@@ -131,13 +146,13 @@ export class EtcdConnection {
         last.index = call.index;
         this.#openCalls[call.index] = last;
       }
-      this.#activeAt = performance.now();
+      this.#activeAt = this.#rules.clock.now();
     };
   }
 
   /** Whether a call is open, or ended so recently that its answer or the next call may be on the way. */
   get isActive(): boolean {
-    return this.#openCalls.length > 0 || performance.now() - this.#activeAt < LIMITS.stopLingerMs;
+    return this.#openCalls.length > 0 || this.#rules.clock.now() - this.#activeAt < LIMITS.stopLingerMs;
   }
 
   failOpenCalls(error: EtcdError): void {
@@ -247,7 +262,7 @@ export class EtcdConnection {
    * it arrives even if its caller has closed the connection meanwhile. Rejects if the link has lost it.
    */
   async receive<Result>(link: ClientLink, bytes: number, run: (delayMs: number) => Promise<Result>): Promise<Result> {
-    const sentAt = performance.now();
+    const sentAt = this.#rules.clock.now();
     const arrival = Promise.withResolvers<boolean>();
     let hasArrived = false;
     link.pass('requests', bytes, () => {
@@ -261,7 +276,7 @@ export class EtcdConnection {
     this.#lateRequests += 1;
     try {
       if (!(await arrival.promise)) throw cancelledError();
-      return await run(performance.now() - sentAt);
+      return await run(this.#rules.clock.now() - sentAt);
     } finally {
       this.#onClose.delete(lose);
       this.#lateRequests -= 1;

@@ -129,10 +129,11 @@ async function route(
   const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
   exchange.link = link;
   const call: Call = {
+    clock: api.clock,
     connection,
     caller,
     link,
-    expiresAt: expiryOf(request.headers['grpc-timeout']?.toString()),
+    expiresAt: expiryOf(request.headers['grpc-timeout']?.toString(), api.clock),
     needsLeader: hasLeader === 'true',
     isCancelled: () => !connection.isOpen,
     onClose: (listener) => response.once('close', listener),

@@ -78,7 +78,7 @@ export class GrpcServer {
     if (method === undefined) throw ownError('unimplemented', `there is no method ${path}`);
     if (method === 'Authenticate') await this.#authenticate(call, connection);
     else {
-      const context = contextOf(call, connection);
+      const context = contextOf(call, connection, this.#api.clock);
       call.stream.on(
         'close',
         connection.track((error) => call.end(error)),
@@ -128,17 +128,18 @@ export class GrpcServer {
   }
 }
 
-function contextOf(call: GrpcCall, connection: EtcdConnection): Call {
+function contextOf(call: GrpcCall, connection: EtcdConnection, clock: Call['clock']): Call {
   const { headers } = call;
   // Node joins the values of a repeated header with commas.
   const first = (name: string): string | undefined => headers[name]?.toString().split(',', 1)[0];
   const caller = connection.login(first('token') ?? first('authorization'));
   call.link = connection.linkOf(caller, headers[CLIENT_NAME_HEADER]);
   return {
+    clock,
     connection,
     caller,
     link: call.link,
-    expiresAt: expiryOf(first('grpc-timeout')),
+    expiresAt: expiryOf(first('grpc-timeout'), clock),
     needsLeader: first('hasleader') === 'true',
     isCancelled: () => !call.isOpen,
     onClose: (listener) => call.onClose(listener),

@@ -1,7 +1,6 @@
-import { realClock } from '../../../base/clock.ts';
+import { type Clock, sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { pause } from '../../../base/wait.ts';
 import type { ResponseHeader, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf } from '../../etcd-proto/services.ts';
@@ -24,11 +23,14 @@ const NO_KEYS = { end: '', countOnly: true, forward: true };
 export class LeaderRoute {
   readonly #service: NodeKvService;
   readonly #router: LeaderCallRouter;
-  readonly #retries = { read: new RetryQueue(), write: new RetryQueue() };
+  readonly #clock: Clock;
+  readonly #retries: Readonly<Record<'read' | 'write', RetryQueue>>;
   #firstRevision: Promise<unknown> | null = null;
 
-  constructor(options: Pick<EtcdClusterOptions, 'self' | 'forwarder'> & { readonly service: NodeKvService }) {
+  constructor(options: Pick<EtcdClusterOptions, 'self' | 'forwarder' | 'clock'> & { readonly service: NodeKvService }) {
     this.#service = options.service;
+    this.#clock = options.clock;
+    this.#retries = { read: new RetryQueue(options.clock), write: new RetryQueue(options.clock) };
     // A request is encoded only if it is forwarded.
     this.#router = new LeaderCallRouter(
       options.self,
@@ -43,7 +45,7 @@ export class LeaderRoute {
           return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs, queue);
         },
       },
-      realClock,
+      options.clock,
     );
   }
 
@@ -60,14 +62,14 @@ export class LeaderRoute {
 
   /** Resolves once this node has applied all that was committed before the call. */
   async catchUp(deadlineMs: number): Promise<void> {
-    const until = performance.now() + deadlineMs;
+    const until = this.#clock.now() + deadlineMs;
     const params = { ...NO_KEYS, deadlineMs };
     const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) => this.#service.read(leftMs, 'here'));
     if (forwarded === undefined) return;
     const { revision } = parseRpcResult('kv.range', forwarded);
     while (this.#service.peek().revision < revision) {
-      if (performance.now() > until) throw etcdError('timedOut');
-      await pause(LIMITS.sendDelayMs);
+      if (this.#clock.now() > until) throw etcdError('timedOut');
+      await sleep(this.#clock, LIMITS.sendDelayMs);
     }
   }
 
@@ -86,7 +88,7 @@ export class LeaderRoute {
   /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
   async queued<Result>(call: Call, effect: 'read' | 'write', attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
     const retries = this.#retries[effect];
-    for (const startedAt = performance.now(); ; await retries.wait()) {
+    for (const startedAt = this.#clock.now(); ; await retries.wait()) {
       checkWanted(call);
       try {
         const result = await attempt(timeLeftMs(call));
@@ -94,7 +96,7 @@ export class LeaderRoute {
         return result;
       } catch (error) {
         const isOverloaded = error instanceof RpcError && error.kind === 'OVERLOADED';
-        const stalledMs = performance.now() - Math.max(startedAt, retries.succeededAt);
+        const stalledMs = this.#clock.now() - Math.max(startedAt, retries.succeededAt);
         if (!isOverloaded || stalledMs > LIMITS.requestDeadlineMs) throw error;
       }
     }
@@ -127,7 +129,7 @@ export class LeaderRoute {
   /** A read fetches the commit index without delay. On full links it takes several round trips, and the write is applied sooner. */
   async #awaitApplied(isApplied: () => boolean, deadlineMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const cancelPoll = realClock.every(LIMITS.heartbeatMs, () => isApplied() && resolve());
+    const cancelPoll = this.#clock.every(LIMITS.heartbeatMs, () => isApplied() && resolve());
     this.catchUp(deadlineMs).then(resolve, () => resolve());
     await promise;
     cancelPoll();

@@ -9,8 +9,8 @@
  */
 
 import { bytesToText } from '../../../base/byte-text.ts';
+import { type Clock, sleep } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { pause } from '../../../base/wait.ts';
 import { decodeMessage } from '../../etcd-proto/binary.ts';
 import type * as etcd from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
@@ -27,6 +27,7 @@ import { keyValueOf } from './responses.ts';
 type Step = 'Txn' | 'DeleteRange' | 'LeaseGrant';
 
 export interface LockServiceOptions {
+  readonly clock: Clock;
   readonly run: <M extends Step>(method: M, request: RequestOf<M>, call: Call) => Promise<Init<ResponseOf<M>>>;
   readonly watches: Pick<WatchRegistry, 'follow'>;
   readonly leases: () => ReadonlyLeaseTable;
@@ -116,7 +117,7 @@ export class LockService {
     const { key: start, range_end: end } = queueOf(name);
     let sent: etcd.KeyValue | undefined;
     for (;;) {
-      const { header, kv } = await persist(() => this.#readOwner(name, call), ended);
+      const { header, kv } = await persist(this.#options.clock, () => this.#readOwner(name, call), ended);
       const revision = Number(header?.revision);
       if (kv !== undefined && (kv.mod_revision !== sent?.mod_revision || !kv.key.equals(sent.key))) send(revision, kv);
       sent = kv;
@@ -170,7 +171,11 @@ export class LockService {
     } as const;
     try {
       for (;;) {
-        const { header, succeeded, responses } = await persist(() => this.#ifPresent(contender, { request_range }, steps), ended);
+        const { header, succeeded, responses } = await persist(
+          this.#options.clock,
+          () => this.#ifPresent(contender, { request_range }, steps),
+          ended,
+        );
         if (!succeeded) return null;
         const rows = (responses?.[0]?.response_range?.kvs ?? []) as readonly etcd.KeyValue[];
         const before = rows.find(({ create_revision }) => create_revision < contender.rev);
@@ -255,8 +260,8 @@ export class LockService {
 }
 
 /** Repeats a read while the cluster has no leader or no room. */
-async function persist<Result>(read: () => Promise<Result>, ended: AbortSignal): Promise<Result> {
-  for (; ; await pause(RETRY_MS, ended)) {
+async function persist<Result>(clock: Clock, read: () => Promise<Result>, ended: AbortSignal): Promise<Result> {
+  for (; ; await sleep(clock, RETRY_MS, ended)) {
     ended.throwIfAborted();
     const aborted = Promise.withResolvers<never>();
     const abort = (): void => aborted.reject(ended.reason);

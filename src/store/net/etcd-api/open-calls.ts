@@ -1,5 +1,6 @@
+import { type Clock, sleep } from '../../../base/clock.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
-import { pause, poll, setLongTimeout } from '../../../base/wait.ts';
+import { poll } from '../../../base/wait.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import type { Call } from './call.ts';
@@ -13,6 +14,7 @@ const ELECTION_WAIT_MS = 1_000;
 const ENDED_AT_ONCE = 256;
 
 export interface OpenCallOptions {
+  readonly clock: Clock;
   readonly service: NodeKvService;
   /** The most streams and waiters for locks. A stream costs memory also without a watch. */
   readonly maxStreams: number;
@@ -24,6 +26,7 @@ export interface OpenCallOptions {
 export class OpenCalls {
   readonly #options: OpenCallOptions;
   readonly #service: NodeKvService;
+  readonly #clock: Clock;
   /** Ends each stream that needs a leader. */
   readonly #needLeader = new Set<(error: EtcdError) => void>();
   /** Ends each stream and each wait for a lock. */
@@ -38,11 +41,12 @@ export class OpenCalls {
   constructor(options: OpenCallOptions) {
     this.#options = options;
     this.#service = options.service;
+    this.#clock = options.clock;
   }
 
   async endLeaderlessStreams(signal: AbortSignal): Promise<void> {
-    for (; !signal.aborted; await pause(TICK_MS, signal)) {
-      if (this.seesLeader() || performance.now() - this.#leaderSeenAt <= LEADERLESS_MS) continue;
+    for (; !signal.aborted; await sleep(this.#clock, TICK_MS, signal)) {
+      if (this.seesLeader() || this.#clock.now() - this.#leaderSeenAt <= LEADERLESS_MS) continue;
       const error = etcdError('noLeader');
       for (const end of [...this.#needLeader].slice(0, ENDED_AT_ONCE)) end(error);
     }
@@ -51,15 +55,15 @@ export class OpenCalls {
   /** Also notes the time if it does. */
   seesLeader(): boolean {
     if (this.#service.leader() === null) return false;
-    this.#leaderSeenAt = performance.now();
+    this.#leaderSeenAt = this.#clock.now();
     return true;
   }
 
   /** Resolves when there is a leader, or when there has been none for ELECTION_WAIT_MS. */
   async waitForElection(): Promise<void> {
-    const timeoutMs = this.#leaderSeenAt + ELECTION_WAIT_MS - performance.now();
+    const timeoutMs = this.#leaderSeenAt + ELECTION_WAIT_MS - this.#clock.now();
     if (timeoutMs <= 0) return;
-    this.#election ??= poll(() => this.seesLeader() || this.#isStopping, { timeoutMs });
+    this.#election ??= poll(() => this.seesLeader() || this.#isStopping, { clock: this.#clock, timeoutMs });
     await this.#election;
     this.#election = null;
   }
@@ -67,7 +71,7 @@ export class OpenCalls {
   /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
   async waitUntilReady(timeoutMs: number): Promise<boolean> {
     const isReady = (): boolean => this.hasCaughtUp && this.#service.servingError() === null;
-    await poll(() => isReady() || this.#isStopping, { timeoutMs });
+    await poll(() => isReady() || this.#isStopping, { clock: this.#clock, timeoutMs });
     return isReady();
   }
 
@@ -89,8 +93,8 @@ export class OpenCalls {
     this.#open.add(end);
     if (needsLeader) this.#needLeader.add(end);
     call.onClose(() => end(cancelledError()));
-    const leftMs = call.expiresAt - performance.now();
-    const cancelTimer = Number.isFinite(leftMs) ? setLongTimeout(() => end(deadlineError()), leftMs) : null;
+    const leftMs = call.expiresAt - this.#clock.now();
+    const cancelTimer = Number.isFinite(leftMs) ? this.#clock.after(leftMs, () => end(deadlineError())) : null;
     try {
       return await run(ended.signal);
     } finally {

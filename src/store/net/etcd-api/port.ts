@@ -162,9 +162,9 @@ export class EtcdPort {
   }
 
   #accept(socket: Socket): void {
-    const { authenticator: tokens, admission, clients, connections, host, needsLogin } = this.#options;
+    const { authenticator: tokens, admission, clients, clock, connections, host, needsLogin } = this.#options;
     const peer = peerOf(socket);
-    const rules = { tokens, clients, needsLogin, needsTls: !isLoopbackHost(host) };
+    const rules = { tokens, clients, clock, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
     connections.add(socket, LOGIN_MS, () => connection.healthWatches > 0);
     const connection = new EtcdConnection(socket, rules, admission, connections);

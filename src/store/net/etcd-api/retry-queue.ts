@@ -1,3 +1,5 @@
+import type { CancelTimer, Clock } from '../../../base/clock.ts';
+
 const TICK_MS = 20;
 /** Every call is woken after this time, so that it notices its deadline. */
 const MAX_WAIT_MS = 1_000;
@@ -8,19 +10,24 @@ const MAX_WAIT_MS = 1_000;
  */
 export class RetryQueue {
   readonly #waiting: { readonly since: number; readonly wake: () => void }[] = [];
-  #timer: NodeJS.Timeout | undefined;
-  /** When a call last succeeded, as a value of `performance.now()`. */
+  readonly #clock: Clock;
+  #cancelTicks: CancelTimer | undefined;
+  /** When a call last succeeded, as a value of `clock.now()`. */
   succeededAt = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   wait(): Promise<void> {
     return new Promise((wake) => {
-      this.#waiting.push({ since: performance.now(), wake });
-      this.#timer ??= setInterval(() => this.#tick(), TICK_MS).unref();
+      this.#waiting.push({ since: this.#clock.now(), wake });
+      this.#cancelTicks ??= this.#clock.every(TICK_MS, () => this.#tick());
     });
   }
 
   noteSuccess(): void {
-    this.succeededAt = performance.now();
+    this.succeededAt = this.#clock.now();
     this.#wakeOne();
   }
 
@@ -30,10 +37,10 @@ export class RetryQueue {
 
   #tick(): void {
     this.#wakeOne();
-    const overdue = performance.now() - MAX_WAIT_MS;
+    const overdue = this.#clock.now() - MAX_WAIT_MS;
     while ((this.#waiting[0]?.since ?? overdue) < overdue) this.#wakeOne();
     if (this.#waiting.length > 0) return;
-    clearInterval(this.#timer);
-    this.#timer = undefined;
+    this.#cancelTicks?.();
+    this.#cancelTicks = undefined;
   }
 }

@@ -1,5 +1,5 @@
+import { type Clock, sleep } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { pause } from '../../../base/wait.ts';
 import type { KeyValue, ResponseHeader } from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
@@ -20,6 +20,7 @@ const PROGRESS_MS = 5_000;
 const KEEP_ALIVES_AT_ONCE = 256;
 
 interface StreamParts {
+  readonly clock: Clock;
   readonly service: NodeKvService;
   readonly watches: Pick<WatchRegistry, 'follow'>;
   readonly access: AccessCheck;
@@ -98,7 +99,7 @@ export class EtcdStreams {
       });
       answered.catch(reject);
       if (unanswered.push(answered) >= KEEP_ALIVES_AT_ONCE) await unanswered[0];
-      await hasRoom(stream, ended);
+      await hasRoom(this.#parts.clock, stream, ended);
     }
     await unanswered.at(-1);
   }
@@ -120,17 +121,19 @@ export class EtcdStreams {
     });
     this.#streams.add(watches);
     cleanups.push(() => this.#streams.delete(watches));
+    const { clock } = this.#parts;
     const isOpen = (): boolean => this.#streams.has(watches);
     // Timers run only for the streams that ask for progress, so that idle ones cost nothing.
     let [isAnswering, isNotifying] = [false, false];
     const answerProgress = async (): Promise<void> => {
       isAnswering = true;
-      for (; watches.owesProgress && isOpen(); await pause(TICK_MS)) watches.answerProgress();
+      for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS)) watches.answerProgress();
       isAnswering = false;
     };
     const notifyProgress = async (): Promise<void> => {
       isNotifying = true;
-      for (await pause(PROGRESS_MS, ended); !ended.aborted; await pause(PROGRESS_MS, ended)) watches.notifyProgress();
+      for (await sleep(clock, PROGRESS_MS, ended); !ended.aborted; await sleep(clock, PROGRESS_MS, ended))
+        watches.notifyProgress();
     };
     const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
       await call.connection.admitMessage(async () => {
@@ -149,7 +152,7 @@ export class EtcdStreams {
       else if (call.link.isFaulty)
         call.link.pass('requests', (key?.length ?? 0) + (range_end?.length ?? 0), () => void receive(request).catch(reject));
       else await receive(request);
-      await hasRoom(stream, ended);
+      await hasRoom(this.#parts.clock, stream, ended);
     }
   }
 }
@@ -171,6 +174,6 @@ function receiveMessage<Result>(
 }
 
 /** No more requests are read from a client that does not read the responses. */
-async function hasRoom(stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>, ended: AbortSignal): Promise<void> {
-  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted) await pause(TICK_MS);
+async function hasRoom(clock: Clock, stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>, ended: AbortSignal): Promise<void> {
+  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted) await sleep(clock, TICK_MS);
 }

@@ -52,8 +52,8 @@ function admit(api: EtcdApi, call: Call, request: UnaryRequest): Promise<LostRep
 }
 
 function runHeld(api: EtcdApi, call: Call, method: MethodName, request: RequestOf<MethodName>): Promise<object> {
-  const heldAt = performance.now();
-  const arrive = (): Promise<object> => api.unary(method, request, delayed(call, method, performance.now() - heldAt));
+  const heldAt = call.clock.now();
+  const arrive = (): Promise<object> => api.unary(method, request, delayed(call, method, call.clock.now() - heldAt));
   return call.link.runHeld(toClientRequest(method, request), arrive);
 }
 

@@ -13,7 +13,7 @@ function refusalOf(method: MethodName, init: object, hasQuorum: boolean): Promis
   const confirm = (): Promise<void> => (hasQuorum ? Promise.resolve() : Promise.reject(new RpcError('NO_QUORUM')));
   const { requestDeserialize, requestSerialize } = grpcMethod(method);
   const request = requestDeserialize(requestSerialize(init)) as never;
-  return new AccessCheck(new FakeService(), { confirm }, () => {})
+  return new AccessCheck({ service: new FakeService(), log: () => {}, randomHex: () => '00' }, { confirm })
     .run(LIMITS, { method, request, call: {} as Call }, () => expect.fail('the call has run'))
     .catch((error: unknown) => error);
 }

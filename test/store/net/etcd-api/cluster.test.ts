@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import { realClock } from '../../../../src/base/clock.ts';
 import { pause } from '../../../../src/base/wait.ts';
 import { EtcdCluster } from '../../../../src/store/net/etcd-api/cluster.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
@@ -16,6 +17,7 @@ it('has the URL of a member that is slow to reach in its first list of members',
   const members = () => [{ id: asNodeId('n2'), url: 'wss://n2:7000', role: 'voter' } as const];
   const service = { members, leader: () => null, status: () => expect.unreachable() };
   const cluster = new EtcdCluster({
+    clock: realClock,
     self: asNodeId('n1'),
     clusterId: 'c',
     service,

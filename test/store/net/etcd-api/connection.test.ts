@@ -24,6 +24,7 @@ function connectToBusyNode() {
   const admission = new CallAdmission({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
   const rules = {
     clients,
+    clock: realClock,
     tokens: { roleOf: () => null, nameOf: () => null, limitsOf: () => undefined },
     needsLogin: false,
     needsTls: false,
@@ -68,6 +69,7 @@ it('refuses a login without TLS where other machines can reach the port', () => 
   });
   const rules = {
     clients,
+    clock: realClock,
     tokens: { roleOf: () => 'client' as const, nameOf: () => 'client', limitsOf: () => undefined },
     needsLogin: true,
     needsTls: true,

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
+import { realClock } from '../../../../src/base/clock.ts';
 import { grpcMethod } from '../../../../src/store/etcd-proto/services.ts';
 import type { Call } from '../../../../src/store/net/etcd-api/call.ts';
 import { LeaderRoute } from '../../../../src/store/net/etcd-api/leader-route.ts';
@@ -13,8 +14,13 @@ it('answers a forwarded write once the follower has applied it, although a read 
   service.read = () => new Promise(() => setImmediate(put));
   const { requestDeserialize, requestSerialize, responseSerialize } = grpcMethod('Put');
   const response = responseSerialize({ header: { revision: 2 } }).toString('base64');
-  const route = new LeaderRoute({ self: service.id, service, forwarder: { call: async () => ({ code: 0, response }) } });
-  const call = { expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as Call;
+  const route = new LeaderRoute({
+    clock: realClock,
+    self: service.id,
+    service,
+    forwarder: { call: async () => ({ code: 0, response }) },
+  });
+  const call = { clock: realClock, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as unknown as Call;
   await route.call('Put', requestDeserialize(requestSerialize({ key: Buffer.from('k') })), 'write', call);
   expect(service.peek().revision).toBe(2);
 });
@@ -25,8 +31,13 @@ it('lets the large writes of a connection share their turns at a follower, but n
   service.known = { id: asNodeId('n1'), url: 'ws://n1' };
   const { requestDeserialize, requestSerialize } = grpcMethod('Put');
   const forward = vi.fn().mockResolvedValue({ code: 0, response: '' });
-  const route = new LeaderRoute({ self: service.id, service, forwarder: { call: forward } });
-  const call = { connection: {}, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as Call;
+  const route = new LeaderRoute({ clock: realClock, self: service.id, service, forwarder: { call: forward } });
+  const call = {
+    clock: realClock,
+    connection: {},
+    expiresAt: Number.POSITIVE_INFINITY,
+    isCancelled: () => false,
+  } as unknown as Call;
   for (const bytes of [50_000, 10])
     await route.call(
       'Put',
