@@ -6,6 +6,7 @@ import { CLUSTER_BUGS } from './bugs/clusters.ts';
 import { DISK_BUGS } from './bugs/disks.ts';
 import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
+import { ETCD_API_BUGS } from './bugs/etcd-api.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
 import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
@@ -38,6 +39,7 @@ export const BUGS: readonly Bug[] = [
   ...WIRE_BUGS,
   ...PRESSURE_BUGS,
   ...CLIENT_BUGS,
+  ...ETCD_API_BUGS,
   ...BATCH_BUGS,
   ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,

@@ -16,6 +16,7 @@ import { drawLimitedTokens } from './clients/client-settings.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
 import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
+import { USUAL_ETCD_BYTES } from './etcd/etcd-keys.ts';
 import { fitSnapshotPieces, fitsLeases, fitToDistances } from './exemptions.ts';
 import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
@@ -124,7 +125,7 @@ export interface SimOptionOverrides {
   readonly changeMembers?: boolean;
   /** In every seed (true), in none (false), or in about a third of them (absent). */
   readonly transactions?: boolean;
-  /** True: they do in every seed, mostly with the commands of etcd's API. */
+  /** True: they do in every seed, mostly with the commands of etcd's API, and programs for etcd use that API itself. */
   readonly etcdApi?: boolean;
   /** Whether the nodes are in distant regions: in every seed (true), in none (false), or in some (absent). */
   readonly distant?: boolean;
@@ -218,7 +219,14 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return addBursts(complete(usual, overrides), overrides);
+  return addBursts(addEtcdRoom(complete(usual, overrides)), overrides);
+}
+
+function addEtcdRoom(options: SimOptions): SimOptions {
+  const { quotaBytes, transactions } = options;
+  return quotaBytes !== null && transactions?.etcdApi === true
+    ? { ...options, quotaBytes: quotaBytes + USUAL_ETCD_BYTES }
+    : options;
 }
 
 /** The other seeds keep a store that has never seen a transaction, or one that applies many entries in a turn. */
@@ -424,10 +432,10 @@ function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): s
 }
 
 function describeLimitedTokens(options: SimOptions): string {
-  const isInRun = (name: string): boolean =>
-    name.startsWith('p') ? options.programs !== null : name !== 'b1' || options.bursts === true;
+  // A client is named after its kind: caller, bursts, program, or program for etcd.
+  const kinds = ['c', options.bursts && 'b', options.programs && 'p', options.transactions?.etcdApi && 'e'];
   const names = drawLimitedTokens(options).map(({ name }) => name);
-  return names.filter(isInRun).join(', ') || 'none';
+  return names.filter((name) => kinds.includes(name.charAt(0))).join(', ') || 'none';
 }
 
 function describeTransactions({ transactions }: SimOptions): string {

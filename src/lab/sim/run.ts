@@ -17,6 +17,8 @@ import { type SimClientRequest, type SimHistoryOperation, type SimOperationResul
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
+import { EtcdLoad } from './etcd/etcd-load.ts';
+import { SimEtcdPorts } from './etcd/sim-etcd-ports.ts';
 import { leaseQueueMs, PROGRESS_MS, slowdownOf } from './exemptions.ts';
 import { SimFaultInjector } from './faults/fault-injector.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
@@ -109,6 +111,7 @@ class Simulation {
   readonly #bursts: BurstLoad | null;
   readonly #snapshots: SnapshotMonitor;
   readonly #binaryKeys: BinaryKeyLoad | null;
+  readonly #etcd: EtcdLoad | null;
   readonly #schedule: readonly ScheduledSimFault[];
   readonly #slowdown: number;
   #progressMs: number | null = null;
@@ -139,7 +142,9 @@ class Simulation {
       snapshotPolicy: snapshotPolicyOf(options),
       replicaSettings: replicaSettingsOf(options),
     };
+    const ports = options.transactions?.etcdApi === true ? new SimEtcdPorts() : null;
     const cluster = new SimCluster({
+      ...(ports !== null && { etcdApiOf: (owner) => ports.hostOf(owner) }),
       ...parts,
       quotaBytes: options.quotaBytes,
       limitedTokens: drawLimitedTokens(options),
@@ -169,6 +174,7 @@ class Simulation {
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
     this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
     this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), options, note) : null;
+    this.#etcd = ports && new EtcdLoad({ ...programs, ports, random: random.fork('etcd') });
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
   }
 
@@ -210,6 +216,7 @@ class Simulation {
     this.#programs?.calm();
     this.#binaryKeys?.stop();
     this.#bursts?.calm();
+    this.#etcd?.calm();
     await this.#correctFolders();
     await this.#injectUnhealedFault();
     const { folders, lostDisks } = this.#setting.options;
@@ -224,6 +231,7 @@ class Simulation {
     await this.#expectLastWrites();
     this.#workload.close();
     this.#bursts?.close();
+    await this.#finishEtcdPrograms();
     await this.#finishPrograms();
     // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
     // announced it yet.
@@ -293,6 +301,14 @@ class Simulation {
     await this.#until('every client writes beyond its window of sequence numbers', () => waiting.size === 0);
   }
 
+  async #finishEtcdPrograms(): Promise<void> {
+    const etcd = this.#etcd;
+    if (etcd === null) return;
+    etcd.finish();
+    await this.#until('programs for etcd write, read, lock and watch in a healed cluster', () => etcd.isDone);
+    etcd.close();
+  }
+
   async #finishPrograms(): Promise<void> {
     const fault = this.#setting.options.programs;
     if (this.#programs === null || fault === null) return;
@@ -339,6 +355,7 @@ class Simulation {
     const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
     assert(isQuiet, 'a cluster that may have lost data commits nothing', () => this.#cluster.nodeSummaries());
     this.#programs?.abandon();
+    this.#etcd?.close();
     this.#workload.stop();
     await this.#until('all pending operations finish', () => this.#workload.isIdle);
     return true;
@@ -412,6 +429,7 @@ class Simulation {
     }
     this.#programs?.checkEnd();
     this.#bursts?.checkEnd();
+    this.#etcd?.checkEnd();
     this.#checkHistory();
   }
 

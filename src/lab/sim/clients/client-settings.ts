@@ -2,6 +2,7 @@
 import { createSeededRandom } from '../../../base/random.ts';
 import type { KeyRule } from '../../../store/net/access/key-rights.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
+import { ETCD_PREFIX, ETCD_PROGRAMS } from '../etcd/etcd-keys.ts';
 import { createLimitedToken } from '../machine/host.ts';
 import { LAST_WRITE_PREFIX } from './last-write.ts';
 
@@ -32,7 +33,11 @@ function isChosen({ seed, variesClients }: ClientOptions, choice: string): boole
 export function drawLimitedTokens(options: ClientOptions): readonly AccessToken[] {
   const { clients, clientsPerSession } = options;
   const callers = Array.from({ length: Math.ceil(clients / clientsPerSession) }, (_, at) => `c${at * clientsPerSession + 1}`);
-  return [...callers.map((name) => [name, CALLER_RULES] as const), ...Object.entries(OTHER_RULES)]
+  return [
+    ...callers.map((name) => [name, CALLER_RULES] as const),
+    ...Object.entries(OTHER_RULES),
+    ...ETCD_PROGRAMS.map((name) => [name, writes(ETCD_PREFIX)] as const),
+  ]
     .filter(([name]) => isChosen(options, `token of ${name}`))
     .map(([name, rules]) => createLimitedToken(name, rules));
 }

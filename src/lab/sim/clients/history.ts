@@ -15,7 +15,7 @@ import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
 import { toRecordedTransaction } from './recorded-transaction.ts';
 
-/** The value of the claims of locks, which a client may write several times. Every other value is written once. */
+/** The value of the claims of locks, which a client may write several times. Those of etcd's locks are empty, and every other value is written once. */
 export const REPEATABLE_VALUE = 'owner';
 
 /** The keys of the callers. Those of the programs begin with a capital letter, and are not part of this history. */

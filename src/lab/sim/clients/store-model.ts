@@ -257,7 +257,7 @@ export class StoreModel {
     const at = this.revision;
     const earlier = this.#effects.get(value);
     assert(
-      earlier === undefined || this.#valuesRepeat || value === REPEATABLE_VALUE,
+      earlier === undefined || this.#valuesRepeat || value === REPEATABLE_VALUE || value === '',
       'a write takes effect at most once',
       () => ({
         key,

@@ -42,6 +42,8 @@ export interface SimClusterOptions {
   readonly quotaBytes?: number | null;
   /** A client machine logs in with the one that has its name. */
   readonly limitedTokens?: readonly AccessToken[];
+  /** Default: the nodes do not serve etcd's API. */
+  readonly etcdApiOf?: SimNodeOptions['etcdApiOf'];
   readonly replicaSettings?: SimReplicaSettings;
   readonly differences?: ConfigDifferences;
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
@@ -58,6 +60,7 @@ export interface SimClusterOptions {
 
 const ignore = (): void => {};
 const UNOBSERVED = {
+  etcdApiOf: undefined,
   onRecovered: ignore,
   onSent: ignore,
   onHalt: ignore,
@@ -440,6 +443,7 @@ export class SimCluster {
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
       limitedTokens: this.limitedTokens,
+      etcdApiOf: this.#options.etcdApiOf,
       callProbeOf: (node) => this.callProbeOf(node),
       mayGetDamagedSnapshot: () => this.#hasDamagedSnapshot,
       onRecovered: (node, recovered) => this.#onRecovered(node, recovered),

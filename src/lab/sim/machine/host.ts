@@ -8,7 +8,7 @@ import type { NodeConfig } from '../../../store/node/config/config.ts';
 import type { LoadedNodeConfig } from '../../../store/node/config/load-config.ts';
 import { chooseInitialMembers, readMembersFile } from '../../../store/node/config/members-file.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
-import type { NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';
+import type { EtcdApiHost, NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';
 import type { NodeLogger } from '../../../store/node/log/node-log.ts';
 import { CONFIG_DIR, DATA_DIR, type SimDisk } from './disk.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
@@ -48,9 +48,10 @@ export interface SimHostParts {
   readonly random: RandomSource;
   readonly probe: NodeProbe;
   readonly log: NodeLogger;
+  readonly etcdApi?: EtcdApiHost | undefined;
 }
 
-export function createSimHost({ self, ports, disk, random, probe, log }: SimHostParts): NodeHost {
+export function createSimHost({ self, ports, disk, random, probe, log, etcdApi }: SimHostParts): NodeHost {
   const { clock, dial } = ports.dialHostOf(self);
   const { port } = disk;
   const randomByte = (): string => random.integer(0, 256).toString(16).padStart(2, '0');
@@ -62,6 +63,7 @@ export function createSimHost({ self, ports, disk, random, probe, log }: SimHost
     files: disk.files,
     configDisk: disk.configPort,
     probe,
+    etcdApi,
     createRandom: () => random.fork(String(random.next())),
     randomHex: (bytes) => Array.from({ length: bytes }, randomByte).join(''),
     createLogger: () => log,
@@ -78,6 +80,7 @@ export function createSimHost({ self, ports, disk, random, probe, log }: SimHost
 export interface SimNodeJson extends SimNodeRaftSettings {
   readonly id: string;
   readonly leaseReads: boolean;
+  readonly servesEtcdApi?: boolean;
   readonly limitedTokens?: readonly AccessToken[] | undefined;
   /** A simulated operator can lift the quota without a restart. */
   readonly readQuota: () => number | null;
@@ -99,6 +102,7 @@ export function loadSimConfig(json: SimNodeJson, files: FileReader): LoadedNodeC
     heartbeatMs,
     electionMs,
     leaseReads,
+    ...(json.servesEtcdApi === true && { etcdApi: { port: 2379 } }),
     get quotaBytes() {
       return readQuota() ?? undefined;
     },

@@ -5,7 +5,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
-import type { CallProbe, NodeProbe, ProbedParts } from '../../../store/node/host.ts';
+import type { CallProbe, EtcdApiHost, NodeProbe, ProbedParts } from '../../../store/node/host.ts';
 import { type RunningNode, startNode } from '../../../store/node/start-node.ts';
 import { BATCH_FEATURE } from '../../../store/raft/members/features.ts';
 import type { RaftEvent, RaftMessage } from '../../../store/raft/messages.ts';
@@ -44,6 +44,7 @@ export interface SimNodeOptions {
   readonly network: SimNetwork;
   readonly quotaBytes: number | null;
   readonly limitedTokens?: readonly AccessToken[];
+  readonly etcdApiOf?: ((owner: SimProcess) => EtcdApiHost) | undefined;
   readonly replicaSettings: SimReplicaSettings;
   readonly callProbeOf: (node: SimNode) => CallProbe | null;
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
@@ -201,6 +202,7 @@ export class SimNode {
       ports: network.ports,
       disk: this.disk,
       random: lifeRandom,
+      etcdApi: this.#options.etcdApiOf?.(self),
       probe: this.#createProbe(self, settings, lifeRandom.fork('raft')),
       log: (_level, message, detail = {}) => self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
     });
@@ -208,6 +210,7 @@ export class SimNode {
       ...settings,
       id,
       limitedTokens,
+      servesEtcdApi: host.etcdApi !== undefined,
       leaseReads: replicaSettings.leaseMs !== undefined,
       readQuota: () => this.#quotaBytes,
     };

@@ -74,6 +74,14 @@ export class SimPorts {
     };
   }
 
+  /** Opens a connection without a handshake, for another protocol than WebSocket. Returns the end of `owner`. */
+  connect(owner: SimProcess, target: SimProcess): SimSocket {
+    const near = this.#createConnection(owner, target.machine);
+    this.#attach(near.other, target);
+    for (const socket of [near, near.other]) socket.readyState = socket.OPEN;
+    return near;
+  }
+
   /** Called when a process has ended. */
   abandon(owner: SimProcess, hasLostPower: boolean): void {
     if (this.#ports.get(owner.machine)?.owner === owner) this.#ports.delete(owner.machine);

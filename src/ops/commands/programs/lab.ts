@@ -68,7 +68,7 @@ export const LAB_PROGRAMS = [
       changeMembers: flag.switch('add, remove and move nodes in every seed (default: in a third of them)'),
       distant: flag.switch('put the nodes in distant regions in every seed (default: in 15 % of them)'),
       transactions: flag.switch('use transactions and leases in every seed (default: in a third of them)'),
-      etcdApi: flag.switch("send most transactions and leases as commands of etcd's API, in every seed"),
+      etcdApi: flag.switch("also run programs that use etcd's API, in every seed"),
       givenUp: flag.integer('histories that may stay undecided before the run fails', 0, 1e6).default(0),
       trace: flag.file('write all events of the last seed to a file, one JSON line each'),
     },
