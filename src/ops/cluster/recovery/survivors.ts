@@ -1,9 +1,9 @@
 /** Reads the folders of stopped nodes for `recover`, and lets plan.ts choose among them. */
 import { crc32 } from 'node:zlib';
-import { asNodeId, type LogIndex } from '../../../base/brand.ts';
+import { asLogIndex, asNodeId, type LogIndex } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { KvMachine } from '../../../store/kv/machine.ts';
-import { cutAfter, merge } from '../../../store/net/peers/lineage.ts';
+import { type CommittedLog, cutAfter, extend } from '../../../store/net/peers/lineage.ts';
 import { readLineage, readOwnDisk } from '../../../store/node/data/disk-files.ts';
 import { readDivergenceFile } from '../../../store/node/data/divergence-file.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
@@ -119,13 +119,18 @@ function describeLog(
   }
   // A node stores its lineage only at the start of a term, so the log tells how far the last term reaches.
   const stored = cutAfter(readLineage(realFiles, dir), commitIndex);
-  const term = commitIndex > last.index ? undefined : terms.findLast(({ index }) => index <= commitIndex)?.term;
+  const committed: CommittedLog = {
+    compactedIndex: offset.index,
+    commitIndex: asLogIndex(Math.min(commitIndex, last.index)),
+    termAt: (index) => terms.findLast((first) => first.index <= index)?.term ?? null,
+    entries: () => [],
+  };
   return {
     last,
     lastTime,
     commitIndex,
     terms,
-    lineage: term === undefined ? stored : merge(stored, [[term, commitIndex, commitIndex, null]]),
+    lineage: extend(stored, committed),
     checksumAt: lookUpFrom(offset.index + 1, checksums),
     keys: replayLog(found, commitIndex).size,
     hasUnappliedWrites,

@@ -57,7 +57,10 @@ async function outcomeOf(judge: () => RecoveryPlan | Promise<RecoveryPlan>): Pro
   }
 }
 
-it.each(Array.from({ length: searchSize(60, 8) }, (_, at) => at + 1))('both forms choose alike with seed %i', async (seed) => {
+/** In the first one, two logs conflict before their last committed entries. */
+const SEEDS = new Set([57, ...Array.from({ length: searchSize(60, 7) }, (_, at) => at + 1)]);
+
+it.each([...SEEDS])('both forms choose alike with seed %i', async (seed) => {
   const random = createSeededRandom(seed);
   const survivors = MEMBERS.slice(0, random.integer(1, 5));
   for (const id of survivors) await writeDisk(id, random);
