@@ -112,6 +112,25 @@ describe('CSV', () => {
     expect(lastLine(run)).toMatch(/; (?:nothing was written|[1-9]\d* records? (?:was|were) written;)/);
   });
 
+  it.each([
+    ['# a 5" disk\n', 2],
+    ['# says,"hi\n', 2],
+    ['# from "prod"\r\n#\r\n\r\n// by "Ann", today\r\n', 4],
+  ])('advises the header rows for the comment %j, whose quotes are text', async (comments, rows) => {
+    const text = `${comments}key,value\na,1\nb,"2,3"\n`;
+    const refused = await imported('q.csv', text);
+    expect([refused.store, lastLine(refused)]).toEqual([{}, expect.stringContaining(`add --header-rows ${rows} `)]);
+    const options = ['--header-rows', `${rows}`];
+    expect((await imported('q.csv', text, options)).store).toEqual({ a: '1', b: '2,3' });
+    const line = text.split('\n').length;
+    expect(lastLine(await imported('q.csv', `${text}c,5" disk\n`, options))).toContain(`line ${line}: a cell contains a quote`);
+  });
+
+  it('keeps the quoted value of a record whose key looks like a comment', async () => {
+    const run = await imported('q.csv', '# a,"1\n# 2"\nb,3\n', ['--header-rows', '0']);
+    expect(run.store).toEqual({ '# a': '1\n# 2', b: '3' });
+  });
+
   it('takes a first row that names no columns for data', async () => {
     expect((await imported('d.csv', 'key,name\na,1\n')).store).toEqual({ key: 'name', a: '1' });
   });

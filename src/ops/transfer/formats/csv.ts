@@ -2,7 +2,7 @@
 import { type CsvError, type Options, parse } from 'csv-parse';
 import { parse as parseWhole } from 'csv-parse/sync';
 import { countLineEnds } from './decode.ts';
-import { type Cells, isHeader, parseHeader, type Row, type TableOptions, type TableSample } from './header.ts';
+import { type Cells, isComment, isHeader, parseHeader, type Row, type TableOptions, type TableSample } from './header.ts';
 import { fatal, type Item, MAX_RECORD_LENGTH, type Sample } from './items.ts';
 import { isEmptyRow, MAX_CELLS, Table } from './table.ts';
 
@@ -10,12 +10,15 @@ export interface CsvSample extends TableSample {
   readonly separator: string;
   /** The first line declares the separator, as in `sep=;`. */
   readonly hasDeclaration: boolean;
+  /** The comment lines at the top, if their quotes are not valid CSV; otherwise empty. */
+  readonly comments: string;
 }
 
 const SEPARATORS = [',', ';', '\t', '|'] as const;
 /** Separators tried for a CSV file without a header. `|` is not among them: it is more often part of a text. */
 const SEPARATORS_OF_DATA: readonly string[] = [',', ';', '\t'];
 const SAMPLE_UNITS = 65_536;
+const LEADING_COMMENTS = /^(?:(?:(?:[#!;%]|\/\/|--|sep=)[^\r\n]*)?[\r\n])*/i;
 
 const OPTIONS: Options = {
   record_delimiter: ['\r\n', '\n', '\r'],
@@ -39,8 +42,13 @@ export async function* readCsv(
   options: TableOptions,
 ): AsyncGenerator<readonly Item[]> {
   const reader = new RowReader(sample, new Table(sample, options));
+  let unread = sample.comments.length;
+  if (unread > 0) yield await reader.push(quoteComments(sample.comments));
   try {
-    for await (const text of source) yield await reader.push(text);
+    for await (const text of source) {
+      yield await reader.push(text.slice(unread));
+      unread = Math.max(0, unread - text.length);
+    }
   } catch (error) {
     // The parser looks ahead before it ends a row. Spaces release the last complete row, and complete no other.
     yield await reader.push(' '.repeat(8));
@@ -85,20 +93,40 @@ function byPairs(samples: readonly CsvSample[], top: number): CsvSample | string
 
 const nameOf = ({ separator }: CsvSample): string => (separator === '\t' ? 'tabs' : separator);
 
+/** A quote in a comment above the table counts as text, but only if the comment cannot be read as CSV. */
 function split({ text, isComplete }: Sample, separator: string): CsvSample {
+  const beginning = text.slice(0, SAMPLE_UNITS);
+  const isCut = !isComplete || text.length > SAMPLE_UNITS;
+  const { rows, isInvalid } = parseRows(beginning, separator, isCut);
+  const found = { format: 'csv', rows, separator, hasDeclaration: false, comments: '' } as const;
+  const comments = isInvalid ? (LEADING_COMMENTS.exec(beginning)?.[0] ?? '') : '';
+  if ((rows.at(-1)?.line ?? 0) >= countLineEnds(comments)) return found;
+  const quoted = quoteComments(comments) + beginning.slice(comments.length);
+  return { ...found, rows: parseRows(quoted, separator, isCut).rows, comments };
+}
+
+/** Turns each comment that has a quote into one cell. */
+const quoteComments = (lines: string): string =>
+  lines.replace(/[^\r\n]+/g, (line) => (isComment(line) && line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line));
+
+function parseRows(
+  text: string,
+  separator: string,
+  isCut: boolean,
+): { readonly rows: readonly Row[]; readonly isInvalid: boolean } {
   const rows: Row[] = [];
   const on_record = (cells: string[], { lines }: { readonly lines: number }): null => {
     if (!isEmptyRow(cells)) rows.push({ cells, line: lines });
     return null;
   };
-  const beginning = text.slice(0, SAMPLE_UNITS);
   try {
-    parseWhole(beginning, { ...OPTIONS, delimiter: separator, on_record });
-    if ((!isComplete || text.length > SAMPLE_UNITS) && rows.length > 1 && !beginning.endsWith('\n')) rows.pop();
-  } catch {
-    // The rows before a syntax error are enough; the import reports it in its place.
+    parseWhole(text, { ...OPTIONS, delimiter: separator, on_record });
+    if (isCut && rows.length > 1 && !text.endsWith('\n')) rows.pop();
+    return { rows, isInvalid: false };
+  } catch (error) {
+    // The rows before a syntax error are enough; the import reports it in its place. A cut cell may end after the sample.
+    return { rows, isInvalid: !isCut || Object(error).code !== 'CSV_QUOTE_NOT_CLOSED' };
   }
-  return { format: 'csv', rows, separator, hasDeclaration: false };
 }
 
 class RowReader {
