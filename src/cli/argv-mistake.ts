@@ -77,10 +77,22 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second);
   const help = adviseHelp(spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec));
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
-  if (option !== undefined) return unknownOptionError(message, option, position, help);
+  if (option !== undefined) return misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help);
   if (spec === null || !/^(too many arguments|missing required argument)/.test(message))
     return new UsageError(message, { next: help });
   return wrongCountError(message, { ...position, spec });
+}
+
+/** Only global flags may come before the command. Null if the flag is not one of a command that follows it. */
+function misplacedOptionError(option: string, argv: readonly string[]): UsageError | null {
+  const at = argv.findIndex((word) => word.replace(/=.*/s, '') === option);
+  if (at < 0 || readArgvPosition(argv.slice(0, at)).words.length > 0) return null;
+  // The word after the flag may be its value.
+  const spec = readArgvPosition(argv.slice(at + 1)).spec ?? readArgvPosition(argv.slice(at + 2)).spec;
+  if (spec === null || findFlag(spec, option) === null) return null;
+  return new UsageError(`${option} must follow the command`, {
+    next: `write ${argvName(spec)} first, and ${adviseHelp(argvName(spec))}`,
+  });
 }
 
 function unknownOptionError(
@@ -175,7 +187,7 @@ export function unknownHelpError(name: string): UsageError {
   });
 }
 
-function unknownCommandError({ words }: ArgvPosition, argv: readonly string[]): UsageError {
+function unknownCommandError({ words, given }: ArgvPosition, argv: readonly string[]): UsageError {
   const [name = ''] = words;
   const message = `unknown command '${name}'`;
   const fault = findCommand(name, FAULT_SPECS);
@@ -184,7 +196,9 @@ function unknownCommandError({ words }: ArgvPosition, argv: readonly string[]): 
     const hasForeignFlag = argv.some((word) => word.startsWith('-') && findFlag(fault, word.replace(/=.*/s, '')) === null);
     const line = `raftkv-tui fault ${argv.map(quoteForPosixShell).join(' ')}`;
     const next = isIncomplete || hasForeignFlag ? `see raftkv-tui fault ${name} --help` : line;
-    return new UsageError(message, { next });
+    if (fault.name !== 'undo') return new UsageError(message, { next });
+    const revert = argvFormatterOf(given)('revert KEY');
+    return new UsageError(message, { next: `to end a fault: ${next}; to take back a change to a key: ${revert}` });
   }
   const other = findCommand(name, COMMAND_REGISTRY);
   const isComplete = other !== null && acceptsWords(other, commandLineWordsFromArgv(words.slice(1)));

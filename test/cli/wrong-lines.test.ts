@@ -203,6 +203,13 @@ describe('a refusal', () => {
     ['export', 'raftkv-tui export -\n'],
     ['import --dry-run', 'add the argument -\n'],
     ['count', 'raftkv-tui range --count\n'],
+    ['--scan --pattern user:*', 'raftkv-tui keys PREFIX\n'],
+    ['system prune -f', 'raftkv-tui compact\n'],
+    ['--dry-run del --prefix f/', '--dry-run must follow the command\n  write del first'],
+    ['--prefix f/ revert --to 1', '--prefix must follow the command\n  write revert first'],
+    ['snapshot restore b.db', 'raftkv-tui restore b.db\n'],
+    ['undo', 'raftkv-tui revert KEY\n'],
+    ['restore no-such-folder/', 'raftkv-tui revert --prefix no-such-folder/\n'],
     ['import a.csv --prefix --help', '--prefix needs a value'],
     ['edit', 'then type: help edit\n'],
     ['keys --prefix user:', 'leave out --prefix'],
@@ -222,6 +229,10 @@ describe('a refusal', () => {
     ['down', 'keep their data: stop'],
     ['help up', 'raftkv-tui start'],
     ['get k --json', '-w json'],
+    ['etcdctl get k', 'leave out the name of the program, as in: get KEY'],
+    ['CONFIG GET *', 'raftkv-tui config --help'],
+    ['set k v XX', 'cas KEY OLD NEW'],
+    ['set k v ex 60 xx', 'cas KEY OLD NEW'],
   ])('answers %s in the shell', async (line, text) => {
     const cluster = fakeCluster();
     const { exit, lines } = await runShellLine(line, contextOf(cluster));
@@ -231,6 +242,10 @@ describe('a refusal', () => {
   it.each(['scalp', 'hostile', 'xp'])('suggests no spelling for %s, since none is close', async (word) => {
     expect((await cli([word])).err).toBe(`raftkv-tui: unknown command '${word}'\n  see raftkv-tui --help\n`);
   });
+});
+
+it('says where the folder of a node is when inspect is given its name', async () => {
+  expect((await cli(['inspect', 'n1'])).err).toMatch(/There is no folder .*raftkv-tui ls\n/);
 });
 
 it('names sh and rm in the help', async () => {

@@ -16,7 +16,10 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
   const file = quoteForPosixShell(path);
   if (action !== 'save')
     throw new UsageError(`unknown action "${action}" for snapshot`, {
-      next: 'write snapshot save FILE; etcdutl has status and restore',
+      next:
+        action === 'restore'
+          ? `etcdutl restores a snapshot of etcd; to restore a backup of this store: raftkv-tui restore ${file}`
+          : 'write snapshot save FILE; etcdutl has status and restore',
     });
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true))

@@ -1,7 +1,9 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
 
+import { existsSync } from 'node:fs';
 import { LIMITS } from '../../base/limits.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
+import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { createSeed, type RestoredClusterInitialData } from '../../store/node/recovery/seed.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
@@ -40,6 +42,12 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const { io, globals, args } = invocation;
   const count = args[1] === undefined ? DEFAULT_NODES : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
   const which = clusterSelectionFromOptions(globals);
+  const [path = ''] = args;
+  // Comes first, because the next refusal offers to delete the cluster.
+  if (path.endsWith('/') && !existsSync(path))
+    throw new UsageError(`there is no backup file ${path}`, {
+      next: `to restore a folder of keys: raftkv-tui revert --prefix ${quoteForPosixShell(path)}${formatClusterSelectionFlags(invocation)}`,
+    });
   if (!globals.yes) await assertClusterNameFree(which);
   // A snapshot, or a backup of release 0.2.0, has no quota.
   const replaced = await findCluster(which).catch(() => null);

@@ -19,7 +19,9 @@ const SHELL: Answer = ['to open the shell', 'sh'];
 
 /** For words that are not commands. Each pattern is matched against the lower-case word, and the first match counts. */
 export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Answer[]])[] = [
+  [/^(redis-cli|etcdctl)$/, ['leave out the name of the program, as in', 'get KEY']],
   // redis-cli
+  [/^--scan$/, ['to list the keys that begin with a prefix', 'keys PREFIX']],
   [
     /^(p?expire(at)?|persist|getex)$/,
     ['a time to live is set with the value, and without --ttl the key stays', 'put KEY VALUE --ttl 30s'],
@@ -71,6 +73,7 @@ export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Ans
   [/^(list|dir|tree|ll)$/, ['to list the keys', 'keys'], ['to list the clusters', 'ls']],
   [/^(top|stats|console|dashboard|ui|tui|connect|open)$/, ['to open the console', 'attach']],
   [/^logs?$/, ['each node writes NODE/node.log in the folder of its cluster; to list these folders', 'ls']],
+  [/^(system|volume)$/, ['to see the size of each prefix', 'usage'], ['to drop old versions', 'compact']],
   [/^unpause$/, ['to let paused nodes continue', 'resume all']],
   [/^(cat|read|fetch)$/, ['to see the value of a key', 'get $1']],
   [/^(add|insert|update|touch|store)$/, ['to set a key', 'put KEY VALUE']],

@@ -160,7 +160,9 @@ function unavailableError(
   const other = findCommand(text, COMMAND_REGISTRY);
   // The shell reads `-d` as an argument, but the command line as a flag.
   const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
-  if (other === null || (!hasShortFlag && acceptsWords(other, words.slice(1))))
+  // A command in capitals, such as `CONFIG GET`, has the arguments of redis-cli.
+  const isForeign = hasShortFlag || text !== text.toLowerCase();
+  if (other === null || (!isForeign && acceptsWords(other, words.slice(1))))
     rejectCliOnlyCommand(text, line, onThisCluster(driver, line));
   else rejectCliOnlyCommand(text, other.surfaces.includes('argv') ? `${other.name} --help` : `help ${other.name}`);
   return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);

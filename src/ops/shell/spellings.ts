@@ -132,6 +132,11 @@ function putOfSet(
 ): readonly CommandLineWord[] | null {
   const [option] = options;
   if (key === undefined || value === undefined || option === undefined || options.some(({ quoted }) => quoted)) return null;
+  if (options.some(({ text }) => text.toLowerCase() === 'xx'))
+    throw new UsageError(`${first.text} has no XX`, {
+      column: option.start,
+      next: 'to replace only a value that exists, write cas KEY OLD NEW',
+    });
   const parsed = /^(nx ?)?(?:(ex|px) (\d+) ?)?(nx)?$/i.exec(options.map(({ text }) => text).join(' '));
   if (parsed === null) return null;
   const [, before, unit, time, after] = parsed;

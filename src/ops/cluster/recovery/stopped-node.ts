@@ -26,7 +26,10 @@ export async function readStoppedNodeData(dir: string): Promise<DataDirectoryIns
 /** Returns the data folder for `dir`, which is either a data folder itself or a node's folder that contains `data`. */
 function dataDirIn(dir: string): string {
   const isThere = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
-  if (!isThere(dir)) throw new ClusterError(`There is no folder ${dir}.`);
+  if (!isThere(dir))
+    throw new ClusterError(
+      `There is no folder ${dir}. A local node has its folder in that of its cluster; to list those: raftkv-tui ls`,
+    );
   const isData = [...HARD_STATE_FILE_NAMES, 'wal'].some((name) => isThere(join(dir, name)));
   return !isData && isThere(join(dir, 'data')) ? join(dir, 'data') : dir;
 }
