@@ -7,7 +7,7 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandSpec } from '../../ops/commands/command.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
-import { assertSendableToNode } from '../../ops/commands/keys/at-command.ts';
+import { assertSendableToNode } from '../../ops/commands/keys/send-to-node.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
 import { commandNamesAndAliases, findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';

@@ -10,7 +10,7 @@ import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from 
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
-import { prepareCommandAt, splitTargetNode } from '../commands/keys/at-command.ts';
+import { prepareCommandAt, splitTargetNode } from '../commands/keys/send-to-node.ts';
 import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
