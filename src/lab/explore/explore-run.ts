@@ -15,6 +15,7 @@ import { type Fault, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { currentProgram, replaceGlobals } from './globals.ts';
 import type { Journal, Row } from './journal.ts';
 import { MIRROR_ADVICE } from './mirror-errors.ts';
+import { isolateProcessState } from './process-state.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
 import { watchRealIo } from './real-io.ts';
 import { RejectionCatcher } from './rejection-catcher.ts';
@@ -66,6 +67,10 @@ export interface RunResult extends Journal {
   readonly idle: readonly string[];
   /** The last code of each program that has called `process.exit`. */
   readonly exitCodes: ReadonlyMap<string, number>;
+  /** The value of `process.exitCode` at the end, which any program may have set. */
+  readonly sharedExitCode: number;
+  /** The programs that have caught the exception of `process.exit`. */
+  readonly caughtExits: readonly string[];
   /** A sentence for each program that has started real I/O, in a run that looks for it. */
   readonly realIo: readonly string[];
   /** A virtual timer or clock that the test has replaced. */
@@ -144,6 +149,7 @@ export class ExploreRun {
     await cluster.until(() => cluster.hasLeader() && cluster.isFilled(), START_TIMEOUT_MS);
     this.#startedAt = queue.now;
     const globals = replaceGlobals();
+    const restoreProcess = isolateProcessState();
     const rejections = new RejectionCatcher();
     const stopWatching = checksTest ? watchRealIo() : () => {};
     try {
@@ -158,6 +164,7 @@ export class ExploreRun {
       const unfinished = this.#running().filter(({ name }) => name !== TEST);
       if (this.#schedule.shortfalls.length === 0)
         this.#schedule.shortfalls.push(...this.#injector.findShortfalls(this.#restarting.size > 0));
+      const processes = [...this.#replaced, ...this.#programs.values()];
       const result = {
         ...this.#journal,
         schedule: this.#schedule,
@@ -167,7 +174,9 @@ export class ExploreRun {
         spared: [...this.#injector.spared],
         idle: [...this.#programs.keys()].filter((name) => name !== TEST && !this.#injector.targets.has(name)),
         exitCodes: new Map(this.#exitCodes),
-        realIo: [...new Set([...this.#replaced, ...this.#programs.values()].flatMap(describeRealIo))],
+        sharedExitCode: Number(process.exitCode ?? 0),
+        caughtExits: [...new Set(processes.flatMap(({ name, hasCaughtExit }) => (hasCaughtExit ? name : [])))],
+        realIo: [...new Set(processes.flatMap(describeRealIo))],
         overriddenGlobal: globals.findOverridden(),
       };
       if (!checksTest || result.failure !== null || this.#hasMetFault()) return result;
@@ -177,6 +186,7 @@ export class ExploreRun {
       await rejections.settle();
       stopWatching();
       rejections.stop();
+      restoreProcess();
       globals.restore();
     }
   }

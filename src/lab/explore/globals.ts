@@ -20,8 +20,8 @@ export interface ProgramContext {
   realIo: { readonly what: string; readonly site: Site } | null;
   /** Handles an error that the program has not caught. */
   fail(error: unknown): void;
-  /** Ends the program for its call of `process.exit`. */
-  exitWith(code: number): void;
+  /** Ends the program for its call of `process.exit`, which throws `exception`. */
+  exitWith(code: number, exception: Error): void;
   /** Runs code of the program. An error that it throws ends the program. */
   inContext(run: () => void): void;
 }
@@ -81,15 +81,17 @@ function exit(program: ProgramContext, code: number): never {
       process.exit(1);
     });
   }
-  program.exitWith(code);
-  throw new Error(`process.exit(${code}) has ended the program.`);
+  const exception = new Error(`process.exit(${code}) has ended the program.`);
+  process.exitCode = undefined;
+  program.exitWith(code, exception);
+  throw exception;
 }
 
 /** The exit code of a process that SIGABRT has ended. */
 const ABORTED = 134;
 
 const PROCESS: Readonly<Record<string, Virtual>> = {
-  exit: (program, [code]: [unknown]) => exit(program, Number(code ?? 0)),
+  exit: (program, [code]: [unknown]) => exit(program, Number(code ?? process.exitCode ?? 0)),
   abort: (program) => exit(program, ABORTED),
   nextTick: guarded(process.nextTick),
   uptime: ({ timers }) => (timers.clock.performance?.now() ?? 0) / 1_000,

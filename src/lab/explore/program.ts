@@ -93,6 +93,8 @@ export class Program implements ProgramContext, CallTracer {
   readonly #undecided = new Set<NumberedCall>();
   #watchesLagUntil = 0;
   #pauses = 0;
+  /** The exception of `process.exit`, until it has left the program's code. */
+  #exitException: Error | null = null;
 
   constructor(name: string, host: ProgramHost) {
     this.name = name;
@@ -115,6 +117,10 @@ export class Program implements ProgramContext, CallTracer {
     return this.isAlive && (this.isMainRunning || this.waits.size > 0 || this.timers.hasPending);
   }
 
+  get hasCaughtExit(): boolean {
+    return this.#exitException !== null;
+  }
+
   get canCrash(): boolean {
     return this.isMainRunning || this.#host.isService === true;
   }
@@ -133,6 +139,7 @@ export class Program implements ProgramContext, CallTracer {
   }
 
   fail(error: unknown): void {
+    if (error === this.#exitException) this.#exitException = null;
     if (this.isAlive) this.#host.onError(error);
   }
 
@@ -152,8 +159,9 @@ export class Program implements ProgramContext, CallTracer {
     this.#host.cluster.network.ports.abandon(this.#process, false);
   }
 
-  exitWith(code: number): void {
+  exitWith(code: number, exception: Error): void {
     if (!this.isAlive) return;
+    this.#exitException = exception;
     this.exit();
     this.#host.onExit(code);
   }

@@ -32,7 +32,10 @@ export function describeFailure(failure: RunFailure): readonly string[] {
 }
 
 /** Sentences about the programs of the run without faults that were beyond the reach of faults. */
-export function describeSpared({ exitCodes, idle }: RunResult, neverCrashed: ReadonlySet<string>): readonly string[] {
+export function describeSpared(
+  { exitCodes, idle, sharedExitCode }: RunResult,
+  neverCrashed: ReadonlySet<string>,
+): readonly string[] {
   return [
     ...[...neverCrashed].map(
       (name) =>
@@ -42,7 +45,15 @@ export function describeSpared({ exitCodes, idle }: RunResult, neverCrashed: Rea
     ...[...exitCodes].flatMap(([name, code]) =>
       code === 0 ? [] : `The program ${name} has exited with code ${code} in the run without faults.`,
     ),
+    ...(sharedExitCode === 0 ? [] : [`A program has set process.exitCode to ${sharedExitCode} in the run without faults.`]),
   ];
+}
+
+export function describeCaughtExits({ caughtExits }: RunResult): readonly string[] {
+  return caughtExits.map(
+    (name) =>
+      `The program ${name} has caught the exception of process.exit, which a real process never sees. If its catch block has caused this failure, call process.exit outside of the try block.`,
+  );
 }
 
 /** What the test has done that virtual time does not cover, and that may have decided the outcome. */

@@ -8,7 +8,15 @@ import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './
 import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { checkOptions } from './options.ts';
 import { adviseOnRealIo } from './real-io.ts';
-import { describeCaveats, describeDifference, describeFailure, describeSpared, formatRows, haveSameCalls } from './report.ts';
+import {
+  describeCaughtExits,
+  describeCaveats,
+  describeDifference,
+  describeFailure,
+  describeSpared,
+  formatRows,
+  haveSameCalls,
+} from './report.ts';
 import { formatSavedRun, saveRun } from './saved-run.ts';
 import { type Found, Search } from './search.ts';
 
@@ -157,6 +165,7 @@ export class TestSearch {
     const lines = [
       ...verdict,
       ...describeCaveats(result),
+      ...describeCaughtExits(result),
       origin,
       '',
       ...(result.rows.length === 0 ? [] : [...formatRows(result.rows), '']),

@@ -83,8 +83,50 @@ describe('process.exit', () => {
     expect([realExit.mock.calls, printed.mock.calls]).toEqual([[[1]], [[expect.stringContaining('endless loop')]]]);
   });
 
+  it('without a code uses process.exitCode', async () => {
+    const main = (): never => {
+      process.exitCode = 1;
+      process.exit();
+    };
+    expect(await countStarts(main, { service: true })).toBe(2);
+  });
+
+  it('is named in the report of a failure only if the program has caught it', async () => {
+    const reportOf = (main: () => unknown): Promise<unknown> =>
+      replay((world) => world.spawn('app', main).then(() => assert.fail('wrong'))).catch((error: Error) => error.message);
+    const leave = async (): Promise<void> => process.exit(0);
+    expect(await reportOf(() => leave().catch(() => process.exit(1)))).toContain('app has caught the exception of process.exit');
+    expect(await reportOf(leave)).toMatch(/^AssertionError: wrong\n.*\nThis was a replay/);
+  });
+
   it('in the test itself fails the run', async () => {
     await expect(replay(() => process.exit(0))).rejects.toThrow('The test has called process.exit(0)');
+  });
+});
+
+describe('the real process', () => {
+  it.each([
+    [undefined, 1],
+    [1, 0],
+  ])('keeps its exit code %s if a program sets %i', async (real, code) => {
+    onTestFinished(() => {
+      process.exitCode = undefined;
+    });
+    process.exitCode = real;
+    const main = async (client: RaftKvClient): Promise<void> => {
+      await client.get('k');
+      process.exitCode = code;
+    };
+    const { omissions } = await search((world) => world.spawn('app', main), { faults: ['delay'] });
+    expect(process.exitCode).toBe(real);
+    expect(omissions).toEqual(code === 0 ? [] : [expect.stringContaining('has set process.exitCode to 1')]);
+  });
+
+  it('keeps none of the listeners of a program', async () => {
+    const listeners = (): unknown => [process.listeners('SIGINT'), process.listeners('exit')];
+    const before = listeners();
+    await replay((world) => world.spawn('app', () => void process.on('SIGINT', () => {}).once('exit', () => {})));
+    expect(listeners()).toEqual(before);
   });
 });
 
