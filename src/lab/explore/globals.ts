@@ -12,6 +12,7 @@ import type { Site } from './source-line.ts';
 
 /** What the code outside of a program needs to know about it. */
 export interface ProgramContext {
+  readonly isAlive: boolean;
   readonly timers: ProgramTimers;
   readonly random: RandomSource;
   /** For node:crypto, so that an id does not shift the values of `Math.random`. */

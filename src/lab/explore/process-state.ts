@@ -1,20 +1,37 @@
 /** The programs of a run share `process` with the test runner. Its exit code and its listeners must not outlive the run. */
 import type { EventEmitter } from 'node:events';
-import { currentProgram } from './globals.ts';
+import { currentProgram, type ProgramContext } from './globals.ts';
 
-/** Returns the function that removes what the programs have left. */
+interface AddedListener {
+  readonly program: ProgramContext;
+  readonly event: string | symbol;
+  readonly listener: () => void;
+}
+
+/** Returns the function that removes what the programs have left. Call it after they have ended. */
 export function isolateProcessState(): () => void {
   const emitter: EventEmitter = process;
   const { exitCode } = process;
-  const added: [string | symbol, () => void][] = [];
+  const added = new Set<AddedListener>();
+  const removeOfEndedPrograms = (): void => {
+    for (const each of added) {
+      if (each.program.isAlive) continue;
+      added.delete(each);
+      emitter.off(each.event, each.listener);
+    }
+  };
   const noteListener = (event: string | symbol, listener: () => void): void => {
-    if (currentProgram.getStore() !== undefined) added.push([event, listener]);
+    const program = currentProgram.getStore();
+    if (program === undefined) return;
+    // Otherwise Node warns of a leak once a service has been started ten times.
+    removeOfEndedPrograms();
+    added.add({ program, event, listener });
   };
   process.exitCode = undefined;
-  emitter.on('newListener', noteListener);
+  emitter.prependListener('newListener', noteListener);
   return () => {
     emitter.off('newListener', noteListener);
-    for (const [event, listener] of added) emitter.off(event, listener);
+    removeOfEndedPrograms();
     process.exitCode = exitCode;
   };
 }

@@ -122,6 +122,16 @@ describe('the real process', () => {
     expect(omissions).toEqual(code === 0 ? [] : [expect.stringContaining('has set process.exitCode to 1')]);
   });
 
+  it('does not collect the listeners of a service that is started again', async () => {
+    const counts = new Set<number>();
+    const main = (): void => {
+      counts.add(process.on('SIGINT', () => {}).listenerCount('SIGINT'));
+      process.exit(1);
+    };
+    await replay((world) => Promise.race([world.spawn('app', main, { service: true }), world.sleep(2_500)]));
+    expect([...counts]).toEqual([process.listenerCount('SIGINT') + 1]);
+  });
+
   it('keeps none of the listeners of a program', async () => {
     const listeners = (): unknown => [process.listeners('SIGINT'), process.listeners('exit')];
     const before = listeners();
