@@ -1,4 +1,4 @@
-/** The programs of a run share `process` with the test runner. Its exit code and its listeners must not outlive the run. */
+/** The programs of a run share `process` with the test runner. Their listeners end with them, and they cannot clear its exit code. */
 import type { EventEmitter } from 'node:events';
 import { currentProgram, type ProgramContext } from './globals.ts';
 
@@ -32,6 +32,7 @@ export function isolateProcessState(): () => void {
   return () => {
     emitter.off('newListener', noteListener);
     removeOfEndedPrograms();
-    process.exitCode = exitCode;
+    // The test may have set it to report a failure, and that cannot be told from a program's doing so.
+    process.exitCode ||= exitCode;
   };
 }

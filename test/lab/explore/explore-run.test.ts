@@ -108,7 +108,7 @@ describe('the real process', () => {
   it.each([
     [undefined, 1],
     [1, 0],
-  ])('keeps its exit code %s if a program sets %i', async (real, code) => {
+  ])('still fails if its exit code was %s and a program sets %i', async (real, code) => {
     onTestFinished(() => {
       process.exitCode = undefined;
     });
@@ -118,7 +118,7 @@ describe('the real process', () => {
       process.exitCode = code;
     };
     const { omissions } = await search((world) => world.spawn('app', main), { faults: ['delay'] });
-    expect(process.exitCode).toBe(real);
+    expect(process.exitCode).toBe(1);
     expect(omissions).toEqual(code === 0 ? [] : [expect.stringContaining('has set process.exitCode to 1')]);
   });
 
