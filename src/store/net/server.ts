@@ -146,7 +146,9 @@ export class NodeWebSocketServer {
       const { limits, ...caller } = { limits: undefined, ...identity };
       const hasRole = this.#handshake.roleOf(authorization) === identity.role;
       if (hasRole && this.#handshake.limitsOf(authorization)?.version === limits?.version) continue;
-      this.#options.log('info', `connection closed: its token ${hasRole ? 'has other rules' : 'was removed'}`, caller);
+      // The field `node` of a log line names the node that writes it.
+      const detail = caller.role === 'peer' ? { role: caller.role, peer: caller.node, address: caller.route.ip } : caller;
+      this.#options.log('info', `connection closed: its token ${hasRole ? 'has other rules' : 'was removed'}`, detail);
       // During a closing handshake, the other end could still send calls.
       socket.terminate();
     }
