@@ -135,6 +135,7 @@ it('distributes no token file that a node would refuse', async () => {
   fs.appendFileSync(at('prod/client.token'), 'hunter2 reports\n');
   for (const line of ['sync', `member add n2=${second}`])
     expect(await prod(line)).toMatchObject(refusal('line 2 holds no token'));
+  expect(await prod('sync')).toMatchObject(refusal('copy it from the folder of a node'));
   expect([text('prod/n1/client.token'), (await members()).length]).toEqual([before, 1]);
   await expect(loadNodeConfig(at('prod/n1/node.json'))).resolves.toBeDefined();
 });

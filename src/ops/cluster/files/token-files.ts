@@ -35,7 +35,7 @@ function parse({ kind, path }: Pick<TokenFile, 'kind' | 'path'>, text: string): 
   try {
     return { kind, path, text, tokens: kind === 'limited' ? parseLimitedTokens(text) : parseAccessTokens(text, kind) };
   } catch (error) {
-    const advice = kind === 'limited' ? '' : ' Make a token with: openssl rand -hex 32';
+    const advice = kind === 'limited' ? '' : ' Correct that file, or copy it from the folder of a node.';
     throw new ClusterError(`${path} ${errorMessageOf(error)}, so nothing was changed.${advice}`);
   }
 }

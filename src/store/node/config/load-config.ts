@@ -177,7 +177,9 @@ class ConfigFileReader {
       return parseAccessTokens(text, role);
     } catch (error) {
       const problem = text === '' ? `${IS_EMPTY}, so it holds no token` : errorMessageOf(error);
-      this.add(`${path} ${problem}; make a token with \`openssl rand -hex 32\``);
+      this.add(
+        `${path} ${problem}; copy that file from another member, or for a new cluster make a token with \`openssl rand -hex 32\``,
+      );
       return [];
     }
   }

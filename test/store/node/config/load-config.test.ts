@@ -136,6 +136,11 @@ describe('loadConfig', () => {
     await expect(loadNodeConfig(write(config))).rejects.toThrow('holds no token');
   });
 
+  it('advises the token of the other members for an empty file, since they would refuse a new one', async () => {
+    writeFileSync(join(folder, 'peer.token'), '');
+    await expect(loadNodeConfig(write(config))).rejects.toThrow(/peer\.token is empty.*copy that file from another member/);
+  });
+
   // The bug: with one token for two roles, a client's token also gave an administrator's rights.
   it('refuses one token for two roles', async () => {
     writeFileSync(join(folder, 'admin.token'), tokenOf('client'));
