@@ -186,7 +186,11 @@ function readAccess({ globals }: Invocation): Promise<ClusterAccess> {
 function describeMembers({ members, silent }: LivePlan): readonly string[] {
   const problemOf = ({ halt }: RecoveryState): string | null => (halt === undefined ? null : `halted (${halt})`);
   return [
-    ...members.map((state) => describeDisk({ ...state, state: state.disk, problem: problemOf(state) })),
+    ...members.map((state) =>
+      state.isReplaced === true
+        ? describeDisk({ ...state, state: 'old', problem: 'its data are from before a restore or a recovery' })
+        : describeDisk({ ...state, state: state.disk, problem: problemOf(state) }),
+    ),
     ...[...silent].map(([id, reason]) => `${id}  does not answer, and will be removed: ${reason}`),
   ];
 }

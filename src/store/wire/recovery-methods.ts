@@ -45,6 +45,7 @@ const stateSchema = lazyValue(() =>
     life: lifeSchema.optional(),
     disk: z.enum(['whole', 'damaged', 'diverged', 'empty']),
     halt: haltSchema().shape.cause.optional(),
+    isReplaced: z.boolean().optional().describe('Whether its data are from before a restore or a recovery.'),
     leader: nodeIdSchema.nullable(),
     term: raftTermSchema,
     last: entryIdSchema(),

@@ -1,5 +1,5 @@
 /** The commands with --live, on real nodes in this process. test/lab/recovery has the races and the crashes. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -184,6 +184,28 @@ it('passes over a machine that returns after a recovery, reports it, and saves t
   const rescue = join(root, 'rescue');
   expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(/includes .* that may never have been committed/);
   expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
+});
+
+it('names the old machines in the preview, and advises saving all of them before a recovery', async () => {
+  await create(THREE);
+  await put('n1', 'order');
+  await Promise.all(THREE.map((id) => has(id, 'order')));
+  await stop('n1', 'n2', 'n3');
+  for (const id of ['n2', 'n3']) renameSync(data(id), `${data(id)}.old`);
+  for (const id of THREE) await start(id);
+  expect((await live('recover', '--yes')).exit).toBe(0);
+  await stop('n2', 'n3');
+  for (const id of ['n2', 'n3']) {
+    rmSync(data(id), { recursive: true });
+    renameSync(`${data(id)}.old`, data(id));
+    await start(id);
+    await reaches(id, { halted: { recovery: 'replaced-cluster' } });
+  }
+  await reaches('n1', { leader: null });
+
+  expect.soft((await live('recover')).err).toMatch(/n2 {2}old, .*: its data are from before a restore or a recovery/);
+  const { out } = await cli(['doctor', '--url', urlOf('n1'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
+  expect.soft(out.slice(0, out.indexOf('recover --live'))).toMatch(/--from n2.*--from n3/s);
 });
 
 it('warns of a backup that fills the quota', async () => {

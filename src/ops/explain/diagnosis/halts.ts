@@ -136,12 +136,15 @@ function findOldCluster(cluster: ClusterStatus, audit: ClusterAudit | undefined)
     .map(({ clusterId, id, url }) => ({ id, url, answer: describeReplacedNode(clusterId) }));
   const current = cluster.nodes.filter(isReporting).map((node) => node.id);
   const inNew = current.length === 0 ? [] : [`${list(current)} ${current.length === 1 ? 'is' : 'are'} in the new cluster.`];
+  const rescue = (id: string): RemedyStep => ({ ...backUp(id), when: `if you need writes that only ${id} has` });
+  // A recovery replaces the data of all members, so each rescue must come before it.
+  const atRisk = cluster.leader === null ? members.map(({ id }) => id) : [];
   return [...members, ...others].map(({ answer, id, url }) => ({
     ...HALTED,
     nodes: [id],
     text: `${id} does not serve: its data are from before a restore or a recovery.`,
     evidence: [`${id} at ${hostOf(url)} answers that ${answer}.`, ...inNew],
-    remedy: [{ ...backUp(id), when: `if you need writes that only ${id} has` }, ...retireOldNode(cluster, id)],
+    remedy: [...(atRisk.includes(id) ? atRisk : [id]).map(rescue), ...retireOldNode(cluster, id)],
   }));
 }
 

@@ -15,6 +15,7 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
     id,
     disk: conditionOf(replica),
     halt: halted?.cause,
+    isReplaced: halted?.recovery === 'replaced-cluster',
     leader,
     term,
     last: { index: lastIndex, term: lastTerm },
