@@ -4,6 +4,7 @@
  * Letters are held while they can still become the name of a command. A whole name opens the command line. After a mismatch or a
  * pause, the held keys act in order. Keys that move the cursor act at once, and their moves are taken back if they were part of a
  * name. If a letter has no function, the line is neither a command nor shortcuts, so the rest of it is dropped.
+ * So is a line that begins with a mistyped name.
  */
 
 import { COMMAND_WORDS } from '../../ops/shell/command-words.ts';
@@ -22,6 +23,8 @@ import { notify, type State } from '../state/state.ts';
 
 /** Longer than the gap between the letters of a slow typist, and short enough for a single shortcut. */
 export const TYPING_PAUSE_MS = 400;
+
+const MIN_TYPO_LETTERS = 3;
 
 /** Lets a key act as a shortcut. Null if it has no function. */
 export type Route = (state: State, key: LineEditorInputEvent) => State | null;
@@ -46,12 +49,27 @@ interface Typing {
 const typing = slot<Typing>({ word: [], queue: [], isDropping: false, dueAt: null });
 
 const NAMES: ReadonlySet<string> = new Set([...COMMAND_WORDS, ...QUIT_WORDS]);
-const PREFIXES: ReadonlySet<string> = new Set([...NAMES].flatMap((name) => [...name].map((_, i) => name.slice(0, i + 1))));
+const TYPOS: ReadonlySet<string> = new Set([...NAMES].flatMap(listTypos).filter((typo) => !NAMES.has(typo)));
+const PREFIXES: ReadonlySet<string> = new Set(
+  [...NAMES, ...TYPOS].flatMap((name) => [...name].map((_, i) => name.slice(0, i + 1))),
+);
+
+/** `name` with two letters swapped, or with one doubled or left out. Shorter words are more often shortcuts than typos. */
+function listTypos(name: string): readonly string[] {
+  if (name.length < MIN_TYPO_LETTERS) return [];
+  const typos = [...name.slice(1)].flatMap((letter, i) => {
+    const [head, previous, tail] = [name.slice(0, i), name.charAt(i), name.slice(i + 2)];
+    const swapped = head + letter + previous + tail;
+    return i === 0 ? [swapped] : [swapped, head + letter + tail, head + previous + previous + letter + tail];
+  });
+  return typos.filter(({ length }) => length >= MIN_TYPO_LETTERS);
+}
 
 const textOf = (word: readonly Press[]): string => word.map(({ key }) => (key.type === 'text' ? key.text : '\n')).join('');
 const isName = (word: readonly Press[]): boolean => NAMES.has(textOf(word).toLowerCase());
 const isLetter = (key: LineEditorInputEvent): boolean => key.type === 'text' && /^[a-z]$/i.test(key.text);
 const countHeld = (word: readonly Press[]): number => word.filter(({ move }) => move === undefined).length;
+const isTypo = (word: readonly Press[]): boolean => countHeld(word) > 0 && TYPOS.has(textOf(word).toLowerCase());
 
 /** Without a space after it, a name that is one shortcut, such as `q` or `ls`, remains that shortcut. */
 const isPlainlyName = (word: readonly Press[]): boolean => isName(word) && (countHeld(word) > 1 || word.length > 2);
@@ -78,6 +96,7 @@ export function endTypingPause(state: State, route: Route): State {
   if (queue.length > 0) return queue.reduce((next, { key }) => feed(next, { key, at: state.now }, route), typing.reset(state));
   if (countHeld(word) === 0 || !isListening(state)) return typing.reset(state);
   if (isPlainlyName(word)) return openPrompt(state, word, '');
+  if (word.length > MIN_TYPO_LETTERS && isTypo(word)) return reportIgnored(typing.reset(takeBackMoves(state, word)));
   const next = release(state, word, route);
   return typing.get(next).word.length > 0 ? endTypingPause(next, route) : next;
 }
@@ -121,12 +140,19 @@ function hold(state: State, word: readonly Press[], press: Press, route: Route):
 function endWord(state: State, word: readonly Press[], press: Press, route: Route): State {
   const name = keyName(press.key);
   if (isName(word) && (name === 'space' || name === 'enter')) return openPrompt(state, word, name === 'space' ? ' ' : '');
+  if (isMistyped(state, word, press, route)) return dropLine(takeBackMoves(state, word), press);
   const cancels = countHeld(word) > 1 && (name === 'escape' || name === 'ctrl-c');
   if (cancels && !opensOverlay(state, word, route)) return typing.reset(takeBackMoves(state, word));
   if (countHeld(word) > 1 && press.key.type !== 'text' && isName(word)) return play(openPrompt(state, word, ''), press, route);
   if (word[0]?.move === undefined) return release(state, [...word, press], route);
   // The move was meant as one, and the name may begin after it.
   return feed(word.length === 1 ? typing.reset(state) : typing.set(state, { word: word.slice(1) }), press, route);
+}
+
+/** Whether `press` ends a typo, or is a wrong letter late in a name whose letters would run a command as shortcuts. */
+function isMistyped(state: State, word: readonly Press[], { key }: Press, route: Route): boolean {
+  if (keyName(key) === 'space' || keyName(key) === 'enter') return isTypo(word);
+  return isLetter(key) && countHeld(word) >= MIN_TYPO_LETTERS && rehearse(state, word, route).runsLine;
 }
 
 const takeBackMoves = (state: State, word: readonly Press[]): State =>
@@ -141,7 +167,8 @@ function release(before: State, word: readonly Press[], route: Route): State {
   const [first, ...rest] = unplayed.map(({ key, at }): Press => ({ key, at }));
   const state = typing.reset(takeBackMoves(before, unplayed));
   if (first === undefined) return state;
-  const { stray } = rehearse(state, [first, ...rest], route);
+  // The letters of a name that follows the first key will not act as shortcuts.
+  const { stray } = rehearse(state, isName(rest.slice(0, -1)) ? [first] : [first, ...rest], route);
   const last = rest.at(-1);
   if (stray !== null)
     return last === undefined ? play(state, first, route) : continueDropping(dropLine(state, first), last, route);
@@ -152,20 +179,34 @@ function release(before: State, word: readonly Press[], route: Route): State {
   return rest.reduce((each, press) => feed(each, press, route), next);
 }
 
-/** Tries the held keys on a copy of the state. `stray` is the first that has no function where it would arrive. */
-function rehearse(start: State, word: readonly Press[], route: Route): { readonly state: State; readonly stray: Press | null } {
+interface Rehearsal {
+  readonly state: State;
+  /** The first key that has no function where it would arrive. */
+  readonly stray: Press | null;
+  readonly runsLine: boolean;
+}
+
+/** Tries the held keys on a copy of the state. */
+function rehearse(start: State, word: readonly Press[], route: Route): Rehearsal {
   let { state } = takeEffects(start);
+  let runsLine = false;
   let last: readonly Effect['type'][] = [];
   for (const press of word.filter(({ move }) => move === undefined)) {
     const isAnswer = (last.includes('task') || last.includes('run-line')) && /^[yn]$/i.test(keyName(press.key) ?? '');
     const next: State | null = isAnswer ? state : route(state, press.key);
     // A letter after the key that closes the console was not meant as a shortcut.
-    if (next === null || (last.includes('quit') && isLetter(press.key))) return { state, stray: press };
+    if (next === null || (last.includes('quit') && isLetter(press.key))) return { state, stray: press, runsLine };
+    if (next === state && isIgnoredByOverlay(state, press.key)) return { state, stray: press, runsLine };
     const step = takeEffects(next);
     [state, last] = [step.state, step.effects.map(({ type }) => type)];
+    runsLine ||= last.includes('run-line');
   }
-  return { state, stray: null };
+  return { state, stray: null, runsLine };
 }
+
+/** For a key that has changed nothing. A question may ignore `y` and `n` only because it has just opened. */
+const isIgnoredByOverlay = (state: State, key: LineEditorInputEvent): boolean =>
+  state.overlay !== null && isLetter(key) && !isMoveKey(state, key) && !/^[yn]$/i.test(keyName(key) ?? '');
 
 function play(state: State, press: Press, route: Route): State {
   const { key } = press;
@@ -196,11 +237,14 @@ function atTime(state: State, now: number, run: (state: State) => State | null):
   return next && { ...next, now: state.now };
 }
 
+function reportIgnored(state: State): State {
+  const [command, help] = [keyFor(state.keymap, 'command'), keyFor(state.keymap, 'help')];
+  return notify(state, `The typed text was ignored. Commands begin with ${command} and ${help} lists them.`, 'warn');
+}
+
 /** Drops `press`, and the text after it up to Enter or a pause. */
 function dropLine(state: State, { key }: Press): State {
-  const [command, help] = [keyFor(state.keymap, 'command'), keyFor(state.keymap, 'help')];
-  const next = notify(state, `The typed text was ignored. Commands begin with ${command} and ${help} lists them.`, 'warn');
-  return typing.reset(next, key.type === 'text' ? { isDropping: true, dueAt: state.now + TYPING_PAUSE_MS } : {});
+  return typing.reset(reportIgnored(state), key.type === 'text' ? { isDropping: true, dueAt: state.now + TYPING_PAUSE_MS } : {});
 }
 
 function continueDropping(state: State, press: Press, route: Route): State {

@@ -101,6 +101,29 @@ describe('a command without its colon', () => {
     expect(state.flash?.text).toContain('Commands begin with :');
   });
 
+  it.each([
+    ['keys', 'egt color'],
+    ['keys', 'gte color'],
+    ['keys', 'exti'],
+    ['keys', 'exot'],
+    ['keys', 'exi'],
+    ['keys', 'exxit'],
+    ['overview', 'fualt kill n2'],
+    ['overview', 'fult kill n2'],
+    ['overview', 'finf keys'],
+    ['overview', 'upt x 1'],
+    ['overview', 'ptu x 1'],
+  ])('is ignored in %s if its name is mistyped: %s', async (view, line) => {
+    const session = await open(view);
+    await session.pressApart(120, [line, 'enter']);
+    expect(session.state).toMatchObject({ overlay: null, transcript: [], moment: null });
+    expect(session.state.flash?.text).toContain('Commands begin with :');
+  });
+
+  it('is ignored if a pause follows its mistyped name', () => {
+    expect(press(consoleState(), ['fualt'], 100)).toMatchObject({ effects: [], state: { overlay: null } });
+  });
+
   it('is forgotten at Esc', () => {
     expect(press(consoleState(), ['pu', 'escape'])).toMatchObject({ effects: [], state: { flash: null, overlay: null } });
   });
@@ -149,6 +172,8 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['overview', ['f', 'i', 'H']],
     ['overview', ['space', 'l', 'space', 'f', 'i']],
     ['overview', ['a', 'l', 'enter']],
+    ['overview', ['k', 'l', 'l', 'enter']],
+    ['overview', ['f', 'u']],
     ['overview', ['w', 'escape']],
     ['overview', ['w', 'q']],
     ['overview', ['g', 'g', 'l', 'l', 'h', 'enter']],
