@@ -309,7 +309,8 @@ export class ClusterWatch {
         this.#options.checks.event(event.node, event.event);
         const lists = statuses.node(event.node)?.status?.configuration;
         const voters = lists === undefined ? statuses.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
-        const words = this.#words.describe(event.node, event.time, event.event, voters);
+        const isRemoved = this.#configuration?.removed?.includes(event.node) === true;
+        const words = this.#words.describe(event.node, event.time, event.event, voters, isRemoved);
         if (words !== null)
           this.#emit(event.node, words.kind, words.severity, words.text, { time: event.time, raft: event.event });
         return;

@@ -29,9 +29,17 @@ export class EventFormatter {
   readonly #learners = new Set<NodeId>();
 
   /** Null if another event describes the same better. `voters` is the number of voters, if known. */
-  describe(node: NodeId, time: number, event: RaftEvent, voters: number | null): ClusterEventDescription | null {
+  describe(
+    node: NodeId,
+    time: number,
+    event: RaftEvent,
+    voters: number | null,
+    isRemoved = false,
+  ): ClusterEventDescription | null {
     switch (event.type) {
       case 'role':
+        // A node calls itself a learner whenever it has no vote.
+        if (isRemoved && event.role === 'learner') return info('role', 'is no longer a member, and can be stopped');
         return this.#describeRole(node, time, event, voters);
       case 'election':
         return this.#describeElection(node, time, event);

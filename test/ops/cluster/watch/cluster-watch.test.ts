@@ -1,4 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import type { ClusterClient } from '../../../../src/client/cluster-client.ts';
@@ -11,7 +14,7 @@ import { fakeStatus } from '../../../support/fake-status.ts';
 const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
 
 /** A watch of two nodes whose events are spoken by hand. */
-function watchTwo(foreign = new Set<string>()) {
+function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
   const speak = new Map<string, (event: NodeEvent) => void>();
   const client: Pick<ClusterClient, 'subscribe'> = {
     subscribe: async (node, _topics, { onEvent }) => {
@@ -23,7 +26,7 @@ function watchTwo(foreign = new Set<string>()) {
   const statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
   const checks = { observe: () => {}, event: () => {}, lost: () => {} };
   const members = { poll: async () => false, onStatus: async () => false };
-  const watch = new ClusterWatch({ client: client as ClusterClient, statuses, members, dir: null, onPoll: () => {}, checks });
+  const watch = new ClusterWatch({ client: client as ClusterClient, statuses, members, dir, onPoll: () => {}, checks });
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({
@@ -35,7 +38,15 @@ function watchTwo(foreign = new Set<string>()) {
     });
   const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
     speak.get(node)?.({ topic: 'status', node, time: asWallClockTime(1), status: fakeStatus(node, changes) });
-  return { statuses, watch, election, status };
+  const losesVote = (node: typeof n1): void =>
+    speak.get(node)?.({
+      topic: 'raft',
+      seq: 1,
+      node,
+      time: asWallClockTime(2),
+      event: { type: 'role', role: 'learner', term: asTerm(2), leader: null, reason: 'silence' },
+    });
+  return { statuses, watch, election, status, losesVote };
 }
 
 describe('watching a cluster', () => {
@@ -66,6 +77,29 @@ describe('watching a cluster', () => {
       ['n2', 'info', 'has the same data as the others again'],
     ]);
     watch.stop();
+  });
+
+  it('reports a removed node as removed, and its exit as no failure', async () => {
+    const dir = await mkdtemp(join(tmpdir(), 'raftkv-watch-'));
+    const { statuses, watch, status, losesVote } = watchTwo(new Set(), dir);
+    onTestFinished(async () => {
+      watch.stop();
+      await rm(dir, { recursive: true, force: true });
+    });
+    await watch.poll();
+    const heard: ClusterEvent[] = [];
+    watch.onEvent((event) => heard.push(event));
+    statuses.updateNode(n1, { state: 'up', pid: 11 });
+    statuses.updateNode(n2, { state: 'up', pid: 12 });
+    status(n1, { role: 'leader', configuration: { ...fakeStatus(n1).configuration, voters: [n1], removed: [n2] } });
+    losesVote(n2);
+    // The folder records no process, so both nodes count as stopped.
+    await watch.poll();
+    expect(heard.map(({ node, severity, text }) => [node, severity, text])).toEqual([
+      ['n2', 'info', 'is no longer a member, and can be stopped'],
+      ['n1', 'warn', 'stopped (pid 11)'],
+      ['n2', 'info', 'stopped after its removal (pid 12)'],
+    ]);
   });
 
   it('reports a replaced cluster only while none of its own nodes answers', async () => {
