@@ -68,6 +68,7 @@ function listTypos(name: string): readonly string[] {
 const textOf = (word: readonly Press[]): string => word.map(({ key }) => (key.type === 'text' ? key.text : '\n')).join('');
 const isName = (word: readonly Press[]): boolean => NAMES.has(textOf(word).toLowerCase());
 const isLetter = (key: LineEditorInputEvent): boolean => key.type === 'text' && /^[a-z]$/i.test(key.text);
+const isYesOrNo = (key: LineEditorInputEvent): boolean => /^[yn]$/i.test(keyName(key) ?? '');
 const countHeld = (word: readonly Press[]): number => word.filter(({ move }) => move === undefined).length;
 const isTypo = (word: readonly Press[]): boolean => countHeld(word) > 0 && TYPOS.has(textOf(word).toLowerCase());
 
@@ -192,7 +193,7 @@ function rehearse(start: State, word: readonly Press[], route: Route): Rehearsal
   let runsLine = false;
   let last: readonly Effect['type'][] = [];
   for (const press of word.filter(({ move }) => move === undefined)) {
-    const isAnswer = (last.includes('task') || last.includes('run-line')) && /^[yn]$/i.test(keyName(press.key) ?? '');
+    const isAnswer = (last.includes('task') || last.includes('run-line')) && isYesOrNo(press.key);
     const next: State | null = isAnswer ? state : route(state, press.key);
     // A letter after the key that closes the console was not meant as a shortcut.
     if (next === null || (last.includes('quit') && isLetter(press.key))) return { state, stray: press, runsLine };
@@ -204,9 +205,9 @@ function rehearse(start: State, word: readonly Press[], route: Route): Rehearsal
   return { state, stray: null, runsLine };
 }
 
-/** For a key that has changed nothing. A question may ignore `y` and `n` only because it has just opened. */
+/** For a key that has changed nothing. A question ignores even its answers in its first moments, and Enter declines it. */
 const isIgnoredByOverlay = (state: State, key: LineEditorInputEvent): boolean =>
-  state.overlay !== null && isLetter(key) && !isMoveKey(state, key) && !/^[yn]$/i.test(keyName(key) ?? '');
+  state.overlay !== null && state.overlay.type !== 'confirm' && isLetter(key) && !isMoveKey(state, key) && !isYesOrNo(key);
 
 function play(state: State, press: Press, route: Route): State {
   const { key } = press;
