@@ -197,7 +197,7 @@ function rehearse(start: State, word: readonly Press[], route: Route): Rehearsal
     const next: State | null = isAnswer ? state : route(state, press.key);
     // A letter after the key that closes the console was not meant as a shortcut.
     if (next === null || (last.includes('quit') && isLetter(press.key))) return { state, stray: press, runsLine };
-    if (next === state && isIgnoredByOverlay(state, press.key)) return { state, stray: press, runsLine };
+    if (next === state && isIgnoredByOverlay(state, press.key, route)) return { state, stray: press, runsLine };
     const step = takeEffects(next);
     [state, last] = [step.state, step.effects.map(({ type }) => type)];
     runsLine ||= last.includes('run-line');
@@ -205,9 +205,12 @@ function rehearse(start: State, word: readonly Press[], route: Route): Rehearsal
   return { state, stray: null, runsLine };
 }
 
-/** For a key that has changed nothing. A question ignores even its answers in its first moments, and Enter declines it. */
-const isIgnoredByOverlay = (state: State, key: LineEditorInputEvent): boolean =>
-  state.overlay !== null && state.overlay.type !== 'confirm' && isLetter(key) && !isMoveKey(state, key) && !isYesOrNo(key);
+/** A question ignores even its answers in its first moments, so the key is tried after a pause. */
+function isIgnoredByOverlay(state: State, key: LineEditorInputEvent, route: Route): boolean {
+  if (state.overlay === null || !isLetter(key) || isMoveKey(state, key) || isYesOrNo(key)) return false;
+  const later = { ...state, now: state.now + TYPING_PAUSE_MS };
+  return route(later, key) === later;
+}
 
 function play(state: State, press: Press, route: Route): State {
   const { key } = press;

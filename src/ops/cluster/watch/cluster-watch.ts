@@ -47,6 +47,7 @@ export class ClusterWatch {
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #nodes = new Map<NodeId, NodeWatch>();
   readonly #probes = new AddressProbes((id) => this.#noteAnswer(id));
+  readonly #seenMembers = new Set<NodeId>();
   #folder: FolderWatch | null = null;
   #timer: NodeJS.Timeout | null = null;
   #polling: Promise<void> | null = null;
@@ -265,8 +266,7 @@ export class ClusterWatch {
     if (killed !== undefined || dir === null) {
       return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? Date.now() });
     }
-    const members = this.#configuration;
-    const isRemoved = members !== null && ![...members.voters, ...members.outgoing, ...members.learners].includes(id);
+    const isRemoved = this.#configuration !== null && !listMembers(this.#configuration).includes(id);
     if (isRemoved) return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`);
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
     const isOrderly = statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
@@ -309,8 +309,7 @@ export class ClusterWatch {
         this.#options.checks.event(event.node, event.event);
         const lists = statuses.node(event.node)?.status?.configuration;
         const voters = lists === undefined ? statuses.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
-        const isRemoved = this.#configuration?.removed?.includes(event.node) === true;
-        const words = this.#words.describe(event.node, event.time, event.event, voters, isRemoved);
+        const words = this.#words.describe(event.node, event.time, event.event, voters, this.#isRemoved(event.node));
         if (words !== null)
           this.#emit(event.node, words.kind, words.severity, words.text, { time: event.time, raft: event.event });
         return;
@@ -327,7 +326,13 @@ export class ClusterWatch {
     if (id !== status.leader || term < status.term) return;
     const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
     this.#configuration = configuration;
+    for (const member of listMembers(configuration)) this.#seenMembers.add(member);
     if (text !== null) this.#emit(id, 'log', 'info', text, { time });
+  }
+
+  /** A node that waits to be added is not a member either, but has never been one. */
+  #isRemoved(id: NodeId): boolean {
+    return this.#seenMembers.has(id) && this.#configuration !== null && !listMembers(this.#configuration).includes(id);
   }
 
   #reportDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
@@ -350,6 +355,10 @@ export class ClusterWatch {
     if (this.#past.length > 2 * REMEMBERED_EVENTS) this.#past = this.#past.slice(-REMEMBERED_EVENTS);
     for (const listener of [...this.#listeners]) listener(event);
   }
+}
+
+function listMembers({ voters, outgoing, learners }: MemberStatus['configuration']): readonly NodeId[] {
+  return [...voters, ...outgoing, ...learners];
 }
 
 function replaces({ id, action: fresh }: ActiveFault, { id: oldId, action: old }: ActiveFault): boolean {

@@ -91,11 +91,13 @@ describe('watching a cluster', () => {
     watch.onEvent((event) => heard.push(event));
     statuses.updateNode(n1, { state: 'up', pid: 11 });
     statuses.updateNode(n2, { state: 'up', pid: 12 });
-    status(n1, { role: 'leader', configuration: { ...fakeStatus(n1).configuration, voters: [n1], removed: [n2] } });
+    for (const voters of [[n1, n2], [n1]])
+      status(n1, { role: 'leader', configuration: { ...fakeStatus(n1).configuration, voters } });
     losesVote(n2);
     // The folder records no process, so both nodes count as stopped.
     await watch.poll();
     expect(heard.map(({ node, severity, text }) => [node, severity, text])).toEqual([
+      ['n1', 'info', 'removed n2: voter n1'],
       ['n2', 'info', 'is no longer a member, and can be stopped'],
       ['n1', 'warn', 'stopped (pid 11)'],
       ['n2', 'info', 'stopped after its removal (pid 12)'],
