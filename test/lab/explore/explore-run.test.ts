@@ -133,7 +133,7 @@ describe('the real process', () => {
   });
 
   it('keeps none of the listeners of a program', async () => {
-    const listeners = (): unknown => [process.listeners('SIGINT'), process.listeners('exit')];
+    const listeners = (): unknown => [process.listenerCount('SIGINT'), process.listenerCount('exit')];
     const before = listeners();
     await replay((world) => world.spawn('app', () => void process.on('SIGINT', () => {}).once('exit', () => {})));
     expect(listeners()).toEqual(before);

@@ -47,7 +47,7 @@ describe('Raft keeps its promises in any weather, and works on when it clears', 
   it.each(searchCases([3, 5], [3]))(
     '%i nodes with leases, 150 storms in all',
     (size) => {
-      const seeds = searchSize(150, 20);
+      const seeds = searchSize(150, size === 5 ? 50 : 20);
       // Leaders are cut off so often here that it takes longer to get as much done.
       const total = storms(size, seeds, 9_000, { leaseMs: ELECTION_MS });
       expect(total.committed).toBeGreaterThan(seeds * 5);
