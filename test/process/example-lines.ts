@@ -25,7 +25,7 @@ export const NOT_RUN: Table<string> = [
   [/^raftkv-tui explore --driver .* examples\/explore-service/, 'It needs python3-etcd3gw. explore.test.ts runs it.'],
   [/^raftkv-tui explore .* -- \.\/sell$/, "It runs the reader's own programs."],
   [/^raftkv-tui sync .* --url /, 'It needs a forwarded port. operator-folder.test.ts runs it through one.'],
-  [/^raftkv-tui torture --operator --seed 1 --steps 9$/, 'It takes minutes. A proof of CI runs three such steps.'],
+  [/^raftkv-tui torture --operator --seed 1 --steps 9$/, 'It takes minutes. npm run prove runs three such steps.'],
   [/^raftkv-tui torture --json --out \S+$/, 'It prints nothing for a minute. torture.test.ts reads such reports.'],
 ];
 
@@ -72,6 +72,8 @@ const EDITS: Table<string> = [
   [/ refill .*\.\/prod.*/, "$& 2>&1 | grep 'do this by hand'"],
   // The scene's cluster is intact and has keys, so both refuse. operate.test.ts runs them after a loss.
   [/^raftkv-tui (recover|restore) .*--live --cluster.*/, "$& 2>&1 | grep -E 'needs no recovery|is not empty|add --yes'"],
+  // Without a terminal, the question cannot be answered.
+  [/^raftkv-tui restore .*--live --replace --cluster.*/, "$& 2>&1 | grep 'add --yes'"],
   // No node of the scene has halted, so `trust` refuses.
   [/^raftkv-tui trust .*/, "$& 2>&1 | grep 'not halted'"],
   // The reader waits for an election, during which `status` exits with 4.

@@ -88,7 +88,8 @@ const MACHINES: Scene = {
         ${startNode('n2')}
         cp prod/client.token prod/ca.crt .
         ${retry('grep -q serving n1.log && grep -q serving n2.log')}
-        raftkv-tui put ready 1 --deadline 30s --cluster ./prod`,
+        raftkv-tui put ready 1 --deadline 30s --cluster ./prod
+        raftkv-tui backup monday.backup --cluster ./prod`,
     },
     { lines: /^refill .*\.\/prod/, before: makeLeader('n2', '--cluster ./prod') },
     { lines: /^member .*\.\/prod/ },
