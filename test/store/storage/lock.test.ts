@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LOCK_KIND } from '../../../src/base/platform.ts';
 import { acquireDirectoryLock, assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
+import { needs } from '../../support/programs.ts';
 
 const LOCK_FILE = resolve(import.meta.dirname, '../../../src/store/storage/lock.ts');
 /** Without the cache, stripping the types takes most of a child's time. */
@@ -95,7 +96,7 @@ describe('the lock of a directory', () => {
     await (await acquireDirectoryLock(dir, 'node')).release();
   });
 
-  it('stays held while its holder is paused', async () => {
+  it('stays held while its holder is paused', needs('ps'), async () => {
     const child = await holder(dir);
     child.kill('SIGSTOP');
     await expect

@@ -21,6 +21,7 @@ import {
 } from '../../../../src/ops/cluster/processes/process-table.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../../../../src/ops/cluster/processes/processes.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
+import { needs } from '../../../support/programs.ts';
 
 let dir = '';
 const children: ChildProcess[] = [];
@@ -239,7 +240,7 @@ describe('the line that tells why a node ended', () => {
   });
 });
 
-it('finds processes with ps as well, with an argument for each column as the BSDs want it', async () => {
+it('finds processes with ps as well, with an argument for each column as the BSDs want it', needs('ps'), async () => {
   const [first, second] = [await inspectOsProcessWithPs(process.pid), await inspectOsProcessWithPs(process.pid)];
   expect(first).toMatchObject({ state: 'running', started: expect.stringMatching(/^\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}$/) });
   expect(second?.started).toBe(first?.started);
