@@ -1,5 +1,5 @@
 import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
-import type { StoredKeyValue } from './commands.ts';
+import type { KeyValue, StoredKeyValue } from './commands.ts';
 
 /**
  * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
@@ -44,3 +44,13 @@ export function countKeyChangeUtf16Units(change: KeyChange): number {
 function unitsOfVersion(kv: StoredKeyValue | null): number {
   return kv === null ? 0 : kv.key.length + kv.value.length;
 }
+
+/** The revision of the same key's change before this one; null if none is known. */
+export function earlierRevisionOf(change: KeyChange): Revision | null {
+  return change.previous?.modRevision ?? (change.type === 'put' ? change.deletedAt : null);
+}
+
+/** A version of a key, or its deletion. `origin` is null if the history has dropped the change that wrote this version. */
+export type KeyVersion<Value = string> =
+  | { readonly type: 'put'; readonly revision: Revision; readonly kv: KeyValue<Value>; readonly origin: KeyChangeOrigin | null }
+  | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: KeyChangeOrigin };

@@ -20,14 +20,14 @@ export function findDroppedPuts(
   const { compactedBelow: at, deletedRanges } = history;
   const { start, end } = range;
   if (from <= deletedRanges.knownAfter) return null;
-  const only = end === smallestKeyAfter(start) ? history.at(start, versions.get(start, true), at, true) : null;
+  const only = end === smallestKeyAfter(start) ? history.versions.at(start, versions.get(start, true), at, true) : null;
   // A key that has existed throughout was not deleted, whatever has happened to its neighbours.
   if (only !== null && only.createRevision <= from) return only.modRevision < from ? [] : [only];
   if (deletedRanges.mayHaveDeletion(range, from)) return null;
   const [first, last] = ranksOf(versions.newest, range);
-  const deletedLater = history.deletedSince(at).flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
+  const deletedLater = history.lifetimes.deletedSince(at).flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
   if (last - first + deletedLater.length > LIMITS.quietRangeKeys) return null;
-  const readPast = history.readerAt(at, true);
+  const readPast = history.versions.readerAt(at, true);
   const puts: StoredKeyValue[] = [];
   for (const key of versions.writtenSince(from, first, last).concat(deletedLater)) {
     const kv = readPast(key, versions.get(key, true));

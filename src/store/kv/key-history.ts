@@ -38,7 +38,7 @@ export function readKeyHistory(
   const versions: KeyVersion<StoredValue>[] = [];
   let bytes = 0;
   let more = false;
-  for (const version of history.versionsOf(key, now, before)) {
+  for (const version of history.versions.versionsOf(key, now, before)) {
     bytes += version.type === 'put' ? responseBytes(version.kv) : maxJsonKeyBytes(key);
     more = versions.length >= maxRows || (bytes > limits.bytes && versions.length > 0);
     if (more) break;

@@ -35,7 +35,7 @@ export function readRangeAtRevision(
 ): StoredRange {
   const list = versions.newest;
   const { start, end } = resolveKeyRange(query);
-  const { created, deleted } = history.keysSince(at);
+  const { created, deleted } = history.lifetimes.keysSince(at);
   const listRank = (key: string | null): number => (key === null ? list.size : list.rank(key));
   const pastRank = (key: string | null): number => listRank(key) - rankInAll(created, key) + rankInAll(deleted, key);
   const count = Math.max(0, pastRank(end) - pastRank(start));
@@ -60,7 +60,7 @@ export function readRangeAtRevision(
     query.reverse,
   );
   const maxRows = maxRangeRows(count, query, limits);
-  const readPast = history.readerAt(at, query.keysOnly);
+  const readPast = history.versions.readerAt(at, query.keysOnly);
   const rows: StoredKeyValue[] = [];
   for (let misses = 0; rows.length < maxRows; ) {
     const found = scan.next();

@@ -59,7 +59,7 @@ export class RevisionView implements Disposable {
           detail: `revision ${this.revision} was compacted while its view opened`,
         });
       const count = this.#history.countOf(revision);
-      const kv = count === 0 ? null : this.#history.replacedBy(revision, which, this.revision, this.#range);
+      const kv = count === 0 ? null : this.#history.versions.replacedBy(revision, which, this.revision, this.#range);
       if (kv !== null) this.#replaced.set(kv.key, kv);
       this.#next = which + 1 < count ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
     }

@@ -1,0 +1,196 @@
+/**
+ * Everything that can be read from the store without a log entry. The caller must make sure that the state is recent enough
+ * (`Replica.read`). Each method that reads keys first finishes an unfinished revision, so no caller sees half of one.
+ */
+
+import { asRevision, type Revision } from '../../base/brand.ts';
+import { RpcError } from '../../base/errors.ts';
+import { LIMITS } from '../../base/limits.ts';
+import type {
+  EtcdTransactionCommand,
+  KvCommandReply,
+  RangeQuery,
+  StoredKeyValue,
+  StoredRange,
+  TransactionCommand,
+} from './commands.ts';
+import { findDroppedPuts } from './dropped-puts.ts';
+import type { ReadonlyRevisionHistory } from './history.ts';
+import { type HistoryResult, type KeyHistoryQuery, readKeyHistory } from './key-history.ts';
+import type { Lease, ReadonlyLeaseTable } from './lease-table.ts';
+import { recomputeHash } from './machine-parts.ts';
+import type { StoredValue } from './memory/value-bytes.ts';
+import { readRangeAtRevision } from './past-range.ts';
+import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
+import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
+import { RevisionView } from './revision-view.ts';
+import type { KeptReply } from './session-table.ts';
+import type { KvState } from './state.ts';
+
+export class KvReader {
+  readonly #state: KvState;
+
+  constructor(state: KvState) {
+    this.#state = state;
+  }
+
+  /** The store's revision: 0 at first, one more with every command that changes keys (as in etcd, which starts at 1). */
+  get revision(): Revision {
+    return this.#state.revision;
+  }
+
+  get size(): number {
+    return this.#state.versions.newest.size;
+  }
+
+  /** Approximate memory of the store's keys and values in bytes: equal on all replicas. */
+  get dataBytes(): number {
+    return this.#state.versions.dataBytes;
+  }
+
+  get sessionCount(): number {
+    return this.#state.sessions.size;
+  }
+
+  hasUsedSequence(session: number, sequence: number): boolean {
+    return this.#state.sessions.hasUsed(session, sequence);
+  }
+
+  keptReply(session: number, sequence: number): KeptReply | null {
+    return this.#state.sessions.keptReply(session, sequence);
+  }
+
+  get leases(): ReadonlyMap<number, Lease> {
+    return this.#state.leases.all;
+  }
+
+  get leaseIds(): ReadonlyLeaseTable {
+    return this.#state.leases;
+  }
+
+  /**
+   * Whether an extended command (`needsTransactionFeature`) was ever applied to the store, which implies that all members
+   * support them. Snapshots contain this fact.
+   */
+  get usesTransactions(): boolean {
+    return this.#state.marks.userCompactedBelow !== null;
+  }
+
+  /** Whether a command of etcd's API (`needsEtcdFeature`) was ever applied, which implies that all members support them. */
+  get usesEtcd(): boolean {
+    return this.#state.marks.usesEtcd;
+  }
+
+  /** Whether the keys, the history or the kept replies may have keys that are not UTF-8. It stays true once it is. */
+  get usesBinaryKeys(): boolean {
+    return this.#state.marks.usesBinaryKeys;
+  }
+
+  /** The oldest revision at which the store can be read. */
+  get compactedBelow(): Revision {
+    const { history, marks } = this.#state;
+    return asRevision(Math.max(history.compactedBelow, marks.userCompactedBelow ?? 0));
+  }
+
+  get hasUnfinishedRevision(): boolean {
+    return this.#state.unfinishedKeys > 0;
+  }
+
+  /** Whether the unfinished revision has too many keys left to finish it in one turn. Reads should then wait. */
+  get isBusy(): boolean {
+    return this.#state.unfinishedKeys > LIMITS.changesPerRevision;
+  }
+
+  finishRevision(): void {
+    this.#state.finishRevision();
+  }
+
+  get(key: string): StoredKeyValue | null {
+    this.finishRevision();
+    return this.#state.versions.get(key);
+  }
+
+  /** Throws RpcError COMPACTED below `compactedBelow`, and INVALID_PARAMS above `revision`. */
+  getAt(key: string, at: Revision): StoredKeyValue | null {
+    this.finishRevision();
+    this.#checkRevisionAvailable(at);
+    return this.#state.history.versions.at(key, this.#state.versions.get(key), at);
+  }
+
+  range(query: RangeQuery, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
+    this.finishRevision();
+    return readCurrentRange(this.#state.versions, query, limits, this.revision);
+  }
+
+  /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
+  rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
+    this.finishRevision();
+    this.#checkRevisionAvailable(at);
+    return readRangeAtRevision(this.#state.versions, this.#state.history, query, limits, at);
+  }
+
+  /** Evaluates a read-only transaction on the current state, without a log entry. */
+  readTransaction(command: TransactionCommand | EtcdTransactionCommand): KvCommandReply {
+    this.finishRevision();
+    const evaluated = this.#state.evaluate(command);
+    if (typeof evaluated === 'string') return { type: 'refused', reason: evaluated, revision: this.revision };
+    const { succeeded, results, nested } = evaluated;
+    return { type: 'transaction', succeeded, revision: this.revision, results, ...(nested.length > 0 && { nested }) };
+  }
+
+  /** Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the next separator. */
+  prefixUsage(prefix: string, separators: string, writerOf?: WriterLookup): PrefixUsageReport {
+    this.finishRevision();
+    return measurePrefixUsage(this.#state.versions.ranked, this.#state.history, prefix, separators, writerOf);
+  }
+
+  /**
+   * History of the newest key changes, read-only. With the same limits, replicas that applied the
+   * same entries have the same history.
+   */
+  get history(): ReadonlyRevisionHistory {
+    return this.#state.history;
+  }
+
+  keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult<StoredValue> {
+    this.finishRevision();
+    const result = readKeyHistory(this.#state.history, this.#state.versions.get(query.key), query, limits);
+    return { ...result, compactedBelow: this.compactedBelow };
+  }
+
+  /** See `findDroppedPuts`. An empty result proves that a watch from revision `from` may continue after `history.compactedBelow`. */
+  droppedPuts(range: KeyRangeBounds, from: number): readonly StoredKeyValue[] | null {
+    this.finishRevision();
+    return findDroppedPuts(this.#state.versions, this.#state.history, range, from);
+  }
+
+  /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
+  view(range: KeyRangeBounds, at: Revision): RevisionView {
+    this.finishRevision();
+    this.#checkRevisionAvailable(at);
+    return new RevisionView(this.#state.versions, this.#state.history, range, at);
+  }
+
+  /** The hash of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
+  hash(): number {
+    return this.#state.hash();
+  }
+
+  /** The same hash, recomputed from all data, to verify `hash`. For tests and restored stores. */
+  recomputedHash(): number {
+    return recomputeHash(this.#state.parts());
+  }
+
+  #checkRevisionAvailable(at: Revision): void {
+    const { compactedBelow } = this;
+    if (at > this.revision) {
+      throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is in the future; the newest is ${this.revision}` });
+    }
+    if (at < compactedBelow) {
+      throw new RpcError('COMPACTED', {
+        compactedBelow,
+        detail: `revision ${at} is compacted; the oldest available is ${compactedBelow}`,
+      });
+    }
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * What the applied commands have left in the state besides data: the newer features that they used, and a user's compaction.
+ * Snapshots contain these marks, and each is a part of the state's hash.
+ */
+
+import { asRevision, type Revision } from '../../base/brand.ts';
+import { hasBinaryKeys } from './binary-key-text.ts';
+import { type KvCommand, needsEtcdFeature, needsTransactionFeature } from './commands.ts';
+import type { KvMachineParts } from './machine-parts.ts';
+import type { StateHashSum } from './state-hash.ts';
+import { hashBinaryKeysMarker, hashEtcdMarker, hashTransactionMarker } from './state-parts.ts';
+
+export class StateMarks {
+  readonly #sum: StateHashSum;
+  #userCompactedBelow: Revision | null;
+  #usesEtcd: boolean;
+  #usesBinaryKeys: boolean;
+
+  constructor(restored: KvMachineParts) {
+    this.#sum = restored.sum;
+    this.#userCompactedBelow = restored.userCompactedBelow;
+    this.#usesEtcd = restored.usesEtcd;
+    this.#usesBinaryKeys = restored.usesBinaryKeys;
+  }
+
+  get userCompactedBelow(): Revision | null {
+    return this.#userCompactedBelow;
+  }
+
+  get usesEtcd(): boolean {
+    return this.#usesEtcd;
+  }
+
+  get usesBinaryKeys(): boolean {
+    return this.#usesBinaryKeys;
+  }
+
+  /** Marks the features that a command uses. `data` is its text in the log. */
+  noteFeatures(command: KvCommand, data: string): void {
+    if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.setCompactedBelow(asRevision(0));
+    if (!this.#usesEtcd && needsEtcdFeature(command)) {
+      this.#usesEtcd = true;
+      this.#sum.add(hashEtcdMarker());
+    }
+    if (!this.#usesBinaryKeys && hasBinaryKeys(data)) {
+      this.#usesBinaryKeys = true;
+      this.#sum.add(hashBinaryKeysMarker());
+    }
+  }
+
+  setCompactedBelow(revision: Revision): void {
+    if (this.#userCompactedBelow !== null) this.#sum.remove(hashTransactionMarker(this.#userCompactedBelow));
+    this.#userCompactedBelow = revision;
+    this.#sum.add(hashTransactionMarker(revision));
+  }
+}
