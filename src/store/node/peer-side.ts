@@ -122,9 +122,9 @@ export class PeerSide {
     const { config } = this.#context.loaded;
     return {
       ...this.membership.serverOptions(this.replica.members.addresses),
-      memberList: () => this.replica.memberList,
-      decidesAlone: () => this.replica.peerView.decidesAlone,
-      onPeerMembers: (peer, list) => this.replica.onPeerMembers(peer, list),
+      memberList: () => this.replica.peers.memberList,
+      decidesAlone: () => this.replica.peers.view.decidesAlone,
+      onPeerMembers: (peer, list) => this.replica.peers.onMembers(peer, list),
       onOtherCluster: (successor) => {
         this.recovery.onSuccessor(successor);
         return this.recovery.headers();
@@ -218,17 +218,17 @@ export class PeerSide {
       disks: this.guard,
       random: random.fork('peers'),
       log: wireLog,
-      onMessage: (message) => this.replica.receive(message),
+      onMessage: (message) => this.replica.peers.receive(message),
       onPeerSending: (peer) => {
-        this.replica.peerSending(peer);
+        this.replica.peers.onSending(peer);
         this.#transport.repeatReply(peer);
       },
       onDrop: (message) => this.#onDrop(message, 'no-connection'),
-      memberList: () => this.replica.memberList,
-      onPeerMembers: (peer, list) => this.replica.onPeerMembers(peer, list),
-      onPeerOpen: (peer) => this.replica.peerOpened(peer),
+      memberList: () => this.replica.peers.memberList,
+      onPeerMembers: (peer, list) => this.replica.peers.onMembers(peer, list),
+      onPeerOpen: (peer) => this.replica.peers.onOpened(peer),
       onReached: (peers) => this.#beginCluster(peers),
-      onPeerClosed: (peer) => this.replica.peerClosed(peer),
+      onPeerClosed: (peer) => this.replica.peers.onClosed(peer),
       isCut: (peer) => opened.faults.links.isCut(peer),
       onRoundTrip: (peer, ms) => {
         metrics.loaded?.observeRoundTrip(peer, ms);

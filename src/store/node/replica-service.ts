@@ -95,8 +95,8 @@ export function replicaStatus(
 ): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
   const core = replica.coreStatus();
   const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
-  const { revision, keys, leases } = replica.appliedCounts;
-  const { commitMs, diskMs } = replica.waits();
+  const { revision, keys, leases } = replica.gauges.appliedCounts;
+  const { commitMs, diskMs } = replica.gauges.waits();
   return {
     ...core,
     appliedIndex: replica.appliedIndex,
@@ -105,11 +105,11 @@ export function replicaStatus(
     sessions: replica.machine.sessionCount,
     leases,
     tail: { first, terms: replica.terms(first, core.lastIndex) },
-    checkpoints: replica.checkpoints(),
+    checkpoints: replica.gauges.checkpoints(),
     ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
     ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
-    queues: replica.queues(),
-    ...(replica.isSnapshotOverdue && { isSnapshotOverdue: true }),
+    queues: replica.gauges.queues(),
+    ...(replica.gauges.isSnapshotOverdue && { isSnapshotOverdue: true }),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
     ...(commitMs < MIN_REPORTED_WAIT_MS ? {} : { commitWaitMs: Math.round(commitMs) }),
   };
@@ -339,7 +339,8 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   /** A node with a new, empty disk refuses even stale reads, so that the client asks another node. */
   store(): Replica['machine'] {
-    const { machine, waitsFor } = this.#options.replica;
+    const { machine, peers } = this.#options.replica;
+    const { waitsFor } = peers;
     if (waitsFor !== null) throw new RpcError('NO_QUORUM', { detail: `${waitsFor}.` });
     // Otherwise the revision could change between two reads of the caller.
     machine.finishRevision();

@@ -1,6 +1,6 @@
 /**
- * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. The replica
- * checks `refusesWrite` or `refusesRead`, adds to `proposals` or `reads`, and calls `submitToCore` in its next turn. Calls that
+ * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. `ClientCalls`
+ * checks `refusesWrite` or `refusesRead`, and adds to `proposals` or `reads`. The next turn calls `submitToCore`. Calls that
  * the core accepts move to `PendingReplies`. The others fail here, and have definitely not happened.
  *
  * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.

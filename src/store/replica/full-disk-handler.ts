@@ -4,7 +4,7 @@
  * room, or one that a majority elects in order to drop a write that blocks their logs. Otherwise it stays and answers reads.
  *
  * `Persister` reports this member's own writes with `onNoRoom` and `onStored`, and the node passes the reports of peers to
- * `setPeer`. The replica asks `refuses` before each write, and calls `watchLeadership` when it becomes the leader.
+ * `setPeer`. `ClientCalls` asks `refuses` before each write, and the replica calls `watchLeadership` when it becomes the leader.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';

@@ -13,7 +13,8 @@ import type { Snapshotter } from './snapshotter.ts';
 
 export interface PersisterOptions {
   readonly clock: Pick<ReplicaClock, 'now'>;
-  readonly logStore: Pick<RaftLogStore, 'append'>;
+  readonly logStore: Pick<RaftLogStore, 'append' | 'isFull'>;
+  readonly countDiskOperations?: (() => number) | undefined;
   readonly transport: RaftTransport;
   readonly fullDisk: Pick<FullDiskHandler, 'onNoRoom' | 'onStored'>;
   readonly snapshotter: Pick<Snapshotter, 'receivePiece'>;
@@ -34,6 +35,7 @@ export class Persister {
   readonly #options: PersisterOptions;
   readonly #batches: PendingBatch[] = [];
   #completedAt = Number.NEGATIVE_INFINITY;
+  #diskOperations = 0;
   #stopped = false;
 
   constructor(options: PersisterOptions) {
@@ -48,6 +50,14 @@ export class Persister {
   get waitingSince(): Millis | null {
     const [oldest] = this.#batches;
     return oldest === undefined ? null : asMillis(Math.max(oldest.startedAt, this.#completedAt));
+  }
+
+  /** Returns whether the disk has completed an operation since the last call. Attempts to write to a full disk do not count. */
+  takeProgress(): boolean {
+    const { countDiskOperations, logStore } = this.#options;
+    const before = this.#diskOperations;
+    this.#diskOperations = countDiskOperations?.() ?? 0;
+    return this.#diskOperations > before && !logStore.isFull;
   }
 
   /** Stops sending the messages that wait for the disk. Batches that are being written are still completed. */

@@ -30,16 +30,20 @@ const RETRY_MS = asMillis(5_000);
 
 type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' | 'onDivergence'>;
 
-export interface StateHashSource {
-  readonly appliedIndex: LogIndex;
-  readonly appliedHash: number;
-  coreStatus(): { readonly configuration: MembershipConfiguration };
+interface AppliedState {
+  readonly index: LogIndex;
+  hash(): number;
+}
+
+interface Core {
+  status(): { readonly configuration: MembershipConfiguration };
+  termAt(index: LogIndex): Term | null;
 }
 
 export class StateExchange {
   readonly #options: Options;
-  readonly #replica: StateHashSource;
-  readonly #log: { termAt(index: LogIndex): Term | null };
+  readonly #applied: AppliedState;
+  readonly #core: Core;
   readonly #onStopped: () => void;
   readonly #comparison = new StateComparison();
   #divergence: StateDivergence | null;
@@ -56,10 +60,10 @@ export class StateExchange {
   #hasEnded = false;
 
   /** `onStopped` is called when a majority has another state than this replica, which must then stop serving. */
-  constructor(options: Options, replica: StateHashSource, log: { termAt(index: LogIndex): Term | null }, onStopped: () => void) {
+  constructor(options: Options, applied: AppliedState, core: Core, onStopped: () => void) {
     this.#options = options;
-    this.#replica = replica;
-    this.#log = log;
+    this.#applied = applied;
+    this.#core = core;
     this.#onStopped = onStopped;
     this.#divergence = options.divergence ?? null;
   }
@@ -149,7 +153,7 @@ export class StateExchange {
   /** A difference without a majority is reported only after all members had time to answer. */
   #compare({ hasWaitedForAnswers }: { readonly hasWaitedForAnswers: boolean }): void {
     const before = this.#divergence;
-    const verdict = this.#comparison.verdict(this.#options.id, this.#replica.coreStatus().configuration);
+    const verdict = this.#comparison.verdict(this.#options.id, this.#core.status().configuration);
     if (verdict?.stopped === false && before === null && !hasWaitedForAnswers) return;
     if (verdict !== null || hasWaitedForAnswers) this.#awaitsAnswers = false;
     this.#divergence = verdict;
@@ -186,13 +190,14 @@ export class StateExchange {
   }
 
   #broadcast(report: StateHashReport, asks: boolean): void {
-    const { configuration } = this.#replica.coreStatus();
+    const { configuration } = this.#core.status();
     for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#send(member, report, asks);
   }
 
   #currentReport(): StateHashReport {
-    const { appliedIndex: index, appliedHash: hash } = this.#replica;
-    return { index, term: this.#log.termAt(index) ?? asTerm(0), hash };
+    const { index } = this.#applied;
+    const hash = this.#applied.hash();
+    return { index, term: this.#core.termAt(index) ?? asTerm(0), hash };
   }
 
   #send(to: StateHashMessage['to'], { index, term, hash }: StateHashReport, asks: boolean): void {

@@ -21,7 +21,7 @@ export const EDGE_BUGS: readonly Bug[] = [
     source: 'our own rule',
     edits: [
       {
-        file: 'store/replica/replica.ts',
+        file: 'store/replica/client-calls.ts',
         find: 'growsStore && this.#options.refusesGrowth',
         replace: 'this.#options.refusesGrowth',
       },

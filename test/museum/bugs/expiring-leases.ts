@@ -10,8 +10,8 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
     source: 'xline-kv/Xline@5415aa37',
     edits: [
       {
-        file: 'store/replica/replica.ts',
-        find: 'confirmLeadership: (deadline, done) => this.read(deadline, done),',
+        file: 'store/replica/parts.ts',
+        find: 'confirmLeadership: (deadline, done) => calls.read(deadline, done),',
         replace: 'confirmLeadership: (_, done) => done({ ok: true }),',
       },
     ],

@@ -172,9 +172,9 @@ export const STORE_BUGS: readonly Bug[] = [
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {
-        file: 'store/replica/replica.ts',
-        find: "this.#pendingReplies.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });",
-        replace: "this.#pendingReplies.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
+        file: 'store/replica/client-calls.ts',
+        find: "this.pending.abandon({ proposals: 'UNKNOWN_OUTCOME', reads: 'NO_QUORUM' });",
+        replace: "this.pending.abandon({ proposals: 'NOT_LEADER', reads: 'NO_QUORUM' });",
       },
     ],
     caught: { by: 'simulation', breaks: /^what was definitely refused|linearizable/ },

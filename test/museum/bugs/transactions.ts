@@ -24,8 +24,8 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'Xline, commit 5415aa37',
     edits: [
       {
-        file: 'store/replica/replica.ts',
-        find: 'confirmLeadership: (deadline, done) => this.read(deadline, done),',
+        file: 'store/replica/parts.ts',
+        find: 'confirmLeadership: (deadline, done) => calls.read(deadline, done),',
         replace: 'confirmLeadership: (_deadline, done) => done({ ok: true }),',
       },
     ],
@@ -43,13 +43,13 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'Xline#848',
     edits: [
       {
-        file: 'store/kv/machine.ts',
+        file: 'store/kv/state.ts',
         find: 'changes.push(change);',
         replace: 'changes.push(...this.#recordRevision([change]));',
       },
       {
-        file: 'store/kv/machine.ts',
-        find: 'this.#revision = this.#nextRevision;\n    if (changes.length === keys.length) this.#history.add(changes, deletes);\n    else this.#history.skip(deletes);',
+        file: 'store/kv/state.ts',
+        find: 'this.#revision = this.nextRevision;\n    if (changes.length === keys.length) this.#history.add(changes, deletes);\n    else this.#history.skip(deletes);',
         replace: '',
       },
     ],
@@ -75,7 +75,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/replica/replica.ts',
-        find: 'hasFinishedStart && !this.#state.hasUnfinishedEntry',
+        find: 'hasFinishedStart && !state.hasUnfinishedEntry',
         replace: 'hasFinishedStart',
       },
     ],
@@ -87,7 +87,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     source: 'decision 20: no reader sees half a revision',
     edits: [
       {
-        file: 'store/kv/machine.ts',
+        file: 'store/kv/reader.ts',
         find: 'this.finishRevision();\n    return readCurrentRange(',
         replace: 'return readCurrentRange(',
       },

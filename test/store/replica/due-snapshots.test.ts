@@ -62,10 +62,10 @@ describe('under one steady writer', () => {
     const { cluster, leader } = await startCluster();
     const follower = cluster.voters.find((node) => node !== leader) ?? expect.fail();
     writeSteadily(leader, ETCD_PUT);
-    expect(await cluster.until(() => follower.replica?.isSnapshotOverdue === true, 2_000)).toBe(true);
+    expect(await cluster.until(() => follower.replica?.gauges.isSnapshotOverdue === true, 2_000)).toBe(true);
     expect(follower.replica?.appliedIndex).toBeGreaterThanOrEqual(80);
     leader.replica?.transferLeadership(follower.id);
     expect(await cluster.until(() => cluster.voters.every(hasSnapshot), 2_000)).toBe(true);
-    expect(follower.replica?.isSnapshotOverdue).toBe(false);
+    expect(follower.replica?.gauges.isSnapshotOverdue).toBe(false);
   });
 });

@@ -67,7 +67,7 @@ describe('a lease of a cluster', () => {
     const old = await world.elect();
     await world.until('all to have the key', () => holders(world, lease) === 3);
     world.isolate(old);
-    for (const { id, replica } of world.members) if (id !== old) replica?.peerClosed(old);
+    for (const { id, replica } of world.members) if (id !== old) replica?.peers.onClosed(old);
     await world.until('another leader', () => world.leader() !== old);
     expect(world.replica(old).coreStatus().role).toBe('leader');
     let answer: LeaseKeepAliveOutcome | null = null;

@@ -12,7 +12,7 @@ it.each([1, 3])('keeps its leader under steady writes while each disk operation 
       for (let count = 0; count < 50; count += 1) {
         puts.push(kv.put(`k${count}`, 'v').catch(() => {}));
         await pause(100);
-        longestWaitMs = Math.max(longestWaitMs, leader.replica?.waits().diskMs ?? 0);
+        longestWaitMs = Math.max(longestWaitMs, leader.replica?.gauges.waits().diskMs ?? 0);
       }
       await Promise.all(puts);
       expect([cluster.elections, errors]).toEqual([elections, []]);

@@ -409,7 +409,7 @@ export class SimCluster {
         note(to, message);
         if (this.#isInHistory(from) && this.#isInHistory(to)) this.referee.features.delivered(message);
       },
-      deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.receive(message),
+      deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.peers.receive(message),
     });
     if (onRecord === undefined) return network;
     const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);

@@ -127,7 +127,7 @@ export class DiskGuard implements DiskGate {
       stored: opened.ownDisk.life,
       beganEmpty: opened.ownDisk.history.beganEmpty,
       servingStatus: () => this.#servingStatus(),
-      waitsFor: () => this.#replica.waitsFor,
+      waitsFor: () => this.#replica.peers.waitsFor,
       reportOf: (peer) => {
         const { applicant, report = null } = this.peers.holderOf(peer) ?? {};
         return applicant?.claim && !storesVerdicts(applicant.claim) ? report : null;

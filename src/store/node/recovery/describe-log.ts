@@ -23,8 +23,8 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
     // After a log conflict, the replica counts all its entries as committed.
     commitIndex: halted?.index ?? commitIndex,
     terms: extend([], whole).map(([spanTerm, first]) => ({ index: asLogIndex(first), term: asTerm(spanTerm) })),
-    keys: replica.appliedCounts.keys,
-    revision: replica.appliedCounts.revision,
+    keys: replica.gauges.appliedCounts.keys,
+    revision: replica.gauges.appliedCounts.revision,
     hasUnappliedWrites: hasUnappliedWrites(replica),
     configuration: { voters, outgoing, learners, joining, removed },
     members: [...replica.members.addresses].map(([member, url]) => ({ id: member, url })),

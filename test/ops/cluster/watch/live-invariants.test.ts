@@ -318,7 +318,7 @@ function statusOf({ id, replica }: SimNode): MemberStatus {
     appliedIndex: replica.appliedIndex,
     revision: replica.machine.revision,
     tail: { first, terms: replica.entries(first, 64).map((entry) => entry.term) },
-    checkpoints: replica.checkpoints(),
+    checkpoints: replica.gauges.checkpoints(),
   });
 }
 

@@ -1,0 +1,136 @@
+/** Creates the parts of a replica, and connects them to each other and to its loop. */
+
+import type { ErrorKind } from '../../base/errors.ts';
+import type { RaftCore } from '../raft/core.ts';
+import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
+import { ReplicaAppliedState } from './applied-state.ts';
+import { ClientCalls } from './client-calls.ts';
+import { CommitWait } from './commit-wait.ts';
+import { createReplicaRaftCore } from './create-core.ts';
+import { EntryGate } from './entry-gate.ts';
+import { allTakeHistory } from './feature-use.ts';
+import { FullDiskHandler } from './full-disk-handler.ts';
+import { ReplicaGauges } from './gauges.ts';
+import { LeaseKeeper } from './lease-keeper.ts';
+import { ReplicaMembership } from './membership.ts';
+import type { ReplicaOptions } from './options.ts';
+import { ReplicaPeers } from './peers.ts';
+import { Persister } from './persister.ts';
+import type { RaftTransport } from './ports.ts';
+import { Snapshotter } from './snapshotter.ts';
+import { StateExchange } from './state-exchange.ts';
+import { tracedTransport } from './trace.ts';
+
+/** What the parts may ask of the loop. */
+export interface ReplicaLoop {
+  /** Queues an input of the Raft core for the next turn. */
+  readonly accept: (input: RaftCoreInput) => void;
+  readonly schedule: () => void;
+  /** Why the member refuses all calls at present; null if it serves. */
+  readonly refusal: () => ErrorKind | null;
+  readonly fatal: (error: Error) => void;
+}
+
+export interface ReplicaParts {
+  readonly core: RaftCore;
+  readonly status: () => RaftStatus;
+  readonly state: ReplicaAppliedState;
+  readonly calls: ClientCalls;
+  readonly members: ReplicaMembership;
+  readonly leases: LeaseKeeper;
+  readonly peers: ReplicaPeers;
+  readonly transport: RaftTransport;
+  readonly entryGate: EntryGate;
+  readonly states: StateExchange;
+  readonly persister: Persister;
+  readonly snapshotter: Snapshotter;
+  readonly fullDisk: FullDiskHandler;
+  readonly commitWait: CommitWait;
+  readonly gauges: ReplicaGauges;
+}
+
+/** No callback may refer to `recovered`, since the log and the state from the start would then stay in memory. */
+export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop: ReplicaLoop): ReplicaParts {
+  const options = { ...given, transport: tracedTransport(given.transport, given.tracer) };
+  const { clock, electionMs, logStore, tracer, transport } = options;
+  const { accept, refusal, schedule } = loop;
+  const state = new ReplicaAppliedState({ ...options, recovered });
+  const core = createReplicaRaftCore({ ...options, recovered });
+  const status = (): RaftStatus => core.status(clock.now());
+
+  // The disk.
+  const fullDisk = new FullDiskHandler({ clock, electionMs, logStore, status, accept });
+  const snapshotter = new Snapshotter({
+    id: options.id,
+    store: options.snapshots,
+    logStore,
+    policy: options.snapshotPolicy ?? {},
+    log: core,
+    isBusy: () => state.progress.isFarBehind || core.hasStragglers,
+    appendNoop: () => core.appendNoop(),
+    sendsHistory: (to) => allTakeHistory(core, options, to),
+    send: (message) => transport.send(message),
+    accept,
+    onSnapshotError: options.onSnapshotError ?? (() => {}),
+    onHistoryLost: options.onHistoryLost ?? (() => {}),
+  });
+  const persister = new Persister({
+    clock,
+    logStore,
+    transport,
+    fullDisk,
+    snapshotter,
+    countDiskOperations: options.countDiskOperations,
+    onPersisted: (seq) => accept({ type: 'persisted', seq }),
+    onFatal: loop.fatal,
+  });
+
+  // The clients.
+  const members = new ReplicaMembership(core, {
+    refusal,
+    schedule,
+    isOnlyLifeHolder: options.isOnlyLifeHolder ?? (() => false),
+    onMembers: options.onMembers ?? (() => {}),
+  });
+  const calls = new ClientCalls(options, { core, state, members, fullDisk, refusal, schedule });
+  const leases = new LeaseKeeper({
+    now: () => clock.now(),
+    leases: () => state.machine.leases,
+    confirmLeadership: (deadline, done) => calls.read(deadline, done),
+    revoke: (lease, done) => calls.revokeLease(lease, done),
+  });
+
+  // The peers.
+  const entryGate = new EntryGate({
+    knownFeatures: () => core.knownFeatures,
+    onUnreadable: (index) => {
+      if (index <= state.index) snapshotter.replaceLog();
+    },
+  });
+  const states = new StateExchange(options, state, { status, termAt: (index) => core.termAt(index) }, () => {
+    accept({ type: 'state-diverged' });
+    calls.failAll('NOT_LEADER');
+  });
+  states.begin(recovered.snapshot?.snapshot.time ?? null);
+  const peers = new ReplicaPeers({ core, states, progress: state.progress, tracer, status, accept });
+
+  const commitWait = new CommitWait();
+  const gauges = new ReplicaGauges({ clock, state, calls, persister, snapshotter, commitWait });
+  return {
+    core,
+    status,
+    state,
+    calls,
+    members,
+    leases,
+    peers,
+    transport,
+    entryGate,
+    states,
+    persister,
+    snapshotter,
+    fullDisk,
+    commitWait,
+    gauges,
+  };
+}
