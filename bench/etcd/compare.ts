@@ -6,6 +6,7 @@
  * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
  * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and
+ * - cold: one client's first 2,500 puts, with a new cluster for each round
  * - put-2k: puts of 2 KiB of random bytes
  * - renew: renewals of 10,000 leases by one client
  * - fan-out: a put, until 1,000 watches have reported it
@@ -22,7 +23,7 @@ import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing } from './etcd-cluster.ts';
 import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
-import { type Measured, measureInTurn, prepare } from './measure.ts';
+import { type Measured, measureColdPuts, measureInTurn, prepare } from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
@@ -39,7 +40,8 @@ const wanted = values.only.split(',').map((each) => {
   const [name = '', clients = values.clients] = each.split(':');
   return { name, clients: clients.split(',') };
 });
-const LOADS: readonly string[] = [...BENCH_MIXES, 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
+const LOADS: readonly string[] = [...BENCH_MIXES, 'cold', 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
+const COLD_PUTS = 2_500;
 const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ratio (95 % interval)', 'ops/s'];
 
 const missing = etcdMissing();
@@ -73,15 +75,36 @@ try {
   await cleanup.run();
 }
 
+function report(row: Row): void {
+  rows.push(row);
+  printMarkdown(rowText(row));
+}
+
+async function compareCold(nodes: number): Promise<Row> {
+  const [first, second]: [Measured[], Measured[]] = [[], []];
+  for (let round = 0; round < Number(values.rounds); round += 1) {
+    const newHome = cleanup.home('raftkv-cold-');
+    const sides = [
+      { rounds: first, start: () => startOurs(newHome, nodes, { etcdApi: values['etcd-api'] }) },
+      { rounds: second, start: () => startEtcd(newHome, nodes, cleanup) },
+    ];
+    for (const { rounds, start } of round % 2 === 0 ? sides : sides.toReversed()) {
+      const store = await start();
+      rounds.push(await measureColdPuts(store, COLD_PUTS, valueBytes).finally(() => store.stop()));
+    }
+  }
+  return { nodes, load: `the first ${formatFigure(COLD_PUTS)} puts`, clients: '1 / 1', against: 'etcd', first, second };
+}
+
 async function compareAt(nodes: number): Promise<void> {
+  const warm = wanted.filter(({ name }) => name !== 'cold');
+  if (warm.length < wanted.length) report(await compareCold(nodes));
+  if (warm.length === 0) return;
   const stores = await Promise.all([startOurs(home, nodes, { etcdApi: values['etcd-api'] }), startEtcd(home, nodes, cleanup)]);
   try {
     for (const store of stores) await prepare(store);
-    for (const { name, clients } of wanted) {
-      for await (const row of compare(stores, name, clients)) {
-        rows.push({ nodes, ...row });
-        printMarkdown(rowText({ nodes, ...row }));
-      }
+    for (const { name, clients } of warm) {
+      for await (const row of compare(stores, name, clients)) report({ nodes, ...row });
     }
   } finally {
     await Promise.all(stores.map((store) => store.stop()));

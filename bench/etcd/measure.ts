@@ -1,6 +1,7 @@
 /** Rounds of loads against stores: the speed of each, and the processor time of an operation by role. */
 import { readFileSync } from 'node:fs';
 import {
+  type BenchmarkCallbacks,
   type BenchmarkOperation,
   type BenchmarkOptions,
   type BenchmarkTarget,
@@ -47,12 +48,12 @@ export interface Measured {
 type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', number>>;
 
 const KEYS = 10_000;
-const PREPARATION = [
-  ['put', 3],
-  ['get', 2],
-] as const;
-/** The first round also compiles the code. */
-const WARM_UP_SECONDS = { first: 1, later: 0.1, afterSetUp: 0.3 };
+/** V8 optimises code after a number of calls, so a fixed time would leave a slow machine cold. */
+const WARM_UP_CALLS = 10_000;
+/** Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. */
+const MAX_COUNTED_SECONDS = 60;
+/** The beginning of each round is not measured, since the other store has just had the processors. */
+const SETTLING_SECONDS = { usual: 0.1, afterSetUp: 0.3 };
 
 /** Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects all alike. */
 export async function measureInTurn(trials: readonly Trial[], rounds: number, seconds: number): Promise<Measured[][]> {
@@ -69,9 +70,13 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
     for (let round = 0; round < rounds; round += 1) {
       for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
         const remove = await trial.surround?.();
-        const laterRound = remove === undefined ? 'later' : 'afterSetUp';
-        const warmUpSeconds = WARM_UP_SECONDS[round === 0 ? 'first' : laterRound];
-        measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }).finally(remove));
+        const warmUpSeconds = SETTLING_SECONDS[remove === undefined ? 'usual' : 'afterSetUp'];
+        try {
+          if (round === 0) await measureCalls(trial, targets, WARM_UP_CALLS);
+          measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }));
+        } finally {
+          remove?.();
+        }
       }
     }
     return all.map(({ measured }) => measured);
@@ -80,16 +85,32 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
   }
 }
 
-/**
- * Writes the keys that reads need, and warms the store up. V8 optimises code after thousands of calls, which one client would
- * make only in the course of its rounds.
- */
+/** Measures one client's first puts in a new cluster, after the one that opens its connection. */
+export async function measureColdPuts(store: Measurable, calls: number, valueBytes: number): Promise<Measured> {
+  const target = await store.open();
+  try {
+    await target.put('first', '');
+    return await measureCalls({ store, valueBytes, clients: 1, connections: 1 }, [target], calls);
+  } finally {
+    target.close();
+  }
+}
+
+/** Writes the keys that reads need. */
 export async function prepare(store: Measurable): Promise<void> {
   const target = await store.open();
   await prefillBenchmarkKeys(target, defaultOptions(), () => {});
-  for (const [mix, seconds] of PREPARATION)
-    await runBenchmarkLoad([target], { ...defaultOptions(), mix, seconds, clients: 16 }, {});
   target.close();
+}
+
+function measureCalls(trial: Trial, targets: readonly BenchmarkTarget[], calls: number): Promise<Measured> {
+  const enough = new AbortController();
+  const options = { ...defaultOptions(), ...trial, seconds: MAX_COUNTED_SECONDS, signal: enough.signal };
+  return measure(trial, targets, options, {
+    progress: (_, operations) => {
+      if (operations >= calls) enough.abort();
+    },
+  });
 }
 
 function defaultOptions(): BenchmarkOptions {
@@ -97,7 +118,12 @@ function defaultOptions(): BenchmarkOptions {
   return { mix: 'put', clients: 1, seconds: 0, warmUpSeconds: 0, rate: null, valueBytes: 256, keys: KEYS, signal };
 }
 
-async function measure(trial: Trial, targets: readonly BenchmarkTarget[], options: BenchmarkOptions): Promise<Measured> {
+async function measure(
+  trial: Trial,
+  targets: readonly BenchmarkTarget[],
+  options: BenchmarkOptions,
+  callbacks: Pick<BenchmarkCallbacks, 'progress'> = {},
+): Promise<Measured> {
   const { store, operation, weight = 1 } = trial;
   const { leader, followers } = await store.servers();
   const usages: Usage[] = [];
@@ -105,7 +131,7 @@ async function measure(trial: Trial, targets: readonly BenchmarkTarget[], option
     const { user, system } = process.cpuUsage();
     usages.push({ completed, leader: cpuMicros([leader]), followers: cpuMicros(followers), client: user + system });
   };
-  const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, { measured }, operation);
+  const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, { ...callbacks, measured }, operation);
   const [from, to] = usages;
   if (from === undefined || to === undefined) throw new Error('the load was not measured to its end');
   const each = (name: keyof Usage): number => (to[name] - from[name]) / (to.completed - from.completed) / weight;

@@ -19,12 +19,13 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   const millions = keys / 1e6;
   // Comparisons with etcd take more and shorter rounds.
   const pairs = { rounds: 4 * rounds, seconds: Number((seconds / 7.5).toPrecision(2)) };
-  const paired = pairs.rounds * (pairs.seconds + 0.15) + 1;
+  const paired = pairs.rounds * (pairs.seconds + 0.15) + 3;
   const etcd = (only: string): string => `etcd --nodes 3 --rounds ${pairs.rounds} --seconds ${pairs.seconds} --only ${only}`;
   const goals = (only: string): string => `goals --only ${only} --rounds ${rounds}`;
   const records = `--records ${Math.ceil(keys / 5)}`;
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 18 + 14 * paired }],
+    cold: [{ command: `etcd --nodes 3 --rounds ${rounds + 1} --only cold`, seconds: 12 * (rounds + 1) }],
     'etcd-api': [{ command: `${etcd('put:64,put-2k:64,get:64')} --etcd-api`, seconds: 18 + 6 * paired }],
     leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 4 * paired }],
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
