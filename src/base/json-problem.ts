@@ -8,11 +8,13 @@ export interface JsonSyntaxProblem {
 const TOKEN =
   /([ \t\r\n]*)(?:("(?:[^"\\\p{Cc}]|\u007f|[\u0080-\u009f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)|([{}[\],:]))/uy;
 const SHOWN_CHARACTERS = 20;
+const CLOSING = { '{': '}', '[': ']' } as const;
 
+type Bracket = keyof typeof CLOSING;
 type Expected = 'value' | 'first value' | 'name' | 'first name' | 'colon' | 'comma';
 
 export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
-  const open: string[] = [];
+  const open: Bracket[] = [];
   let expected: Expected | null = 'value';
   let commaAt: number | null = null;
   let at = 0;
@@ -36,32 +38,33 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
  * Returns which kind of JSON token may follow `token`; null if `token` itself is not allowed at this position. `open` holds the
  * enclosing brackets.
  */
-function expectedAfter(expected: Expected, token: string, open: string[]): Expected | null {
-  const isValue = expected === 'value' || expected === 'first value';
-  const isName = expected === 'name' || expected === 'first name';
+function expectedAfter(expected: Expected, token: string, open: Bracket[]): Expected | null {
   const around = open.at(-1);
-  switch (token) {
-    case 'string':
-      if (isName) return 'colon';
-      return isValue ? 'comma' : null;
-    case 'plain':
-      return isValue ? 'comma' : null;
-    case '{':
-    case '[':
-      if (!isValue) return null;
-      open.push(token);
-      return token === '{' ? 'first name' : 'first value';
-    case '}':
-    case ']':
-      if (around !== (token === '}' ? '{' : '[') || (expected !== 'comma' && !expected.startsWith('first'))) return null;
-      open.pop();
-      return 'comma';
-    case ':':
-      return expected === 'colon' ? 'value' : null;
-    default:
-      if (expected !== 'comma' || around === undefined) return null;
+  const mayClose = expected === 'comma' || expected === 'first name' || expected === 'first value';
+  if (mayClose && around !== undefined && token === CLOSING[around]) {
+    open.pop();
+    return 'comma';
+  }
+  switch (expected) {
+    case 'first value':
+    case 'value':
+      return beginValue(token, open);
+    case 'first name':
+    case 'name':
+      return token === 'string' ? 'colon' : null;
+    case 'colon':
+      return token === ':' ? 'value' : null;
+    case 'comma':
+      if (token !== ',' || around === undefined) return null;
       return around === '{' ? 'name' : 'value';
   }
+}
+
+function beginValue(token: string, open: Bracket[]): Expected | null {
+  if (token === 'string' || token === 'plain') return 'comma';
+  if (token !== '{' && token !== '[') return null;
+  open.push(token);
+  return token === '{' ? 'first name' : 'first value';
 }
 
 const lineOf = (text: string, at: number): number => text.slice(0, at).split('\n').length;

@@ -288,15 +288,32 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
   for (const { equal, slot, value } of compares) observe(slot, equal && needsSuccess ? value : ANY_VALUE);
   const writtenSlots = new Set<number>();
   const written: number[] = [];
-  for (const { deleted, op, slot, value } of steps) {
-    if (op === 'get') {
-      if (value !== UNREPORTED_VALUE && !writtenSlots.has(slot)) observe(slot, value);
-    } else if (op === 'delete' && deleted === false) observe(slot, slot);
-    else {
-      if (op === 'delete' && deleted === true && !writtenSlots.has(slot)) observe(slot, ANY_VALUE);
-      writtenSlots.add(slot);
-      written.push(op === 'put' ? value : slot);
-    }
+  for (const step of steps) {
+    const required = valueRequiredBy(step, writtenSlots.has(step.slot));
+    if (required !== null) observe(step.slot, required);
+    const left = valueWrittenBy(step);
+    if (left === null) continue;
+    writtenSlots.add(step.slot);
+    written.push(left);
   }
   return { observed, written, writtenSlots, isRead: succeeded !== null && writtenSlots.size === 0 };
+}
+
+/** What a step's result says about its key before the transaction, or null. `isOverwritten`: an earlier step wrote the key. */
+function valueRequiredBy({ deleted, op, slot, value }: Step, isOverwritten: boolean): number | null {
+  switch (op) {
+    case 'put':
+      return null;
+    case 'get':
+      return value === UNREPORTED_VALUE || isOverwritten ? null : value;
+    case 'delete':
+      if (deleted === false) return slot;
+      return deleted === null || isOverwritten ? null : ANY_VALUE;
+  }
+}
+
+/** Null if the step changes nothing. The value of an absent key is the number of its slot. */
+function valueWrittenBy({ deleted, op, slot, value }: Step): number | null {
+  if (op === 'put') return value;
+  return op === 'delete' && deleted !== false ? slot : null;
 }

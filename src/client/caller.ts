@@ -305,6 +305,11 @@ class Attempts {
     this.#maybeApplied = call.again === true;
   }
 
+  /** A call that any node can answer continues with the next node, and pauses only after all were tried. */
+  get #isForAnyNode(): boolean {
+    return this.#call.to === 'anyone' || this.#call.to === 'each-in-turn';
+  }
+
   /** Handles a failed attempt of a call: throws if a retry is pointless, otherwise resolves when the next attempt may start. */
   async failed(endpoint: NodeEndpoint, outcome: Failure): Promise<void> {
     const wasTried = this.#tried.has(endpoint);
@@ -318,16 +323,22 @@ class Attempts {
     }
     this.#last = outcome.error;
     this.#call.onFailure?.(outcome.error);
-    if (outcome.type === 'unreachable') {
-      this.#finder.dialFailed(endpoint);
-      if (authErrorKindOf(outcome.error) !== null || isClientLimit(outcome.error)) this.#refusedBy.add(endpoint);
-      // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
-      // wrong. If all are at their limit of connections, more attempts would only add to their load.
-      const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
-      if (isRefusedByAll || this.#call.once) throw this.#finalError(outcome.error);
-      return this.#prepareRetry(endpoint, wasTried);
-    }
-    const { error } = outcome;
+    if (outcome.type === 'unreachable') return this.#onUnreachable(endpoint, outcome.error, wasTried);
+    return this.#onErrorResponse(endpoint, outcome.error, wasTried);
+  }
+
+  #onUnreachable(endpoint: NodeEndpoint, error: RpcError, wasTried: boolean): Promise<void> {
+    this.#finder.dialFailed(endpoint);
+    if (authErrorKindOf(error) !== null || isClientLimit(error)) this.#refusedBy.add(endpoint);
+    // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
+    // wrong. If all are at their limit of connections, more attempts would only add to their load.
+    const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
+    if (isRefusedByAll || this.#call.once) throw this.#finalError(error);
+    return this.#prepareRetry(endpoint, wasTried);
+  }
+
+  /** Follows `REACTION`. Returns undefined if there is nothing to wait for before the next attempt. */
+  #onErrorResponse(endpoint: NodeEndpoint, error: RpcError, wasTried: boolean): Promise<void> | undefined {
     if (isUnknownToNode(this.#call, error.kind)) {
       const detail = explainMemberBlockingFeatures({ id: endpoint.id ?? endpoint.url, isOlder: true });
       throw this.#finalError(new RpcError('UPGRADE_NEEDED', { detail }));
@@ -339,9 +350,7 @@ class Attempts {
         return this.#followHint(endpoint, error, wasTried);
       case 'ask-around':
         this.#finder.lost(endpoint);
-        // A call that any node can answer continues with the next node without a pause.
-        if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
-        return this.#pause();
+        return this.#isForAnyNode ? undefined : this.#pause();
       case 'wait':
         if (error.kind === 'STORAGE_FULL') this.#onFull(endpoint);
         return this.#pauseAfterRefusal(error);
@@ -443,8 +452,7 @@ class Attempts {
   /** The first retry has no pause: a closed connection usually means that a new leader is being elected. */
   async #prepareRetry(endpoint: NodeEndpoint, wasTried: boolean): Promise<void> {
     this.#finder.lost(endpoint);
-    // A call that any node can answer continues with the next node, and pauses only after all were tried.
-    if (this.#call.to === 'anyone' || this.#call.to === 'each-in-turn') return;
+    if (this.#isForAnyNode) return;
     if (wasTried || this.#tried.size > 1 || this.#call.to !== 'leader') await this.#pause();
   }
 

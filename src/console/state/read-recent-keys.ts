@@ -63,6 +63,13 @@ interface Replay {
   readonly sampleBelow: number;
 }
 
+interface ReplayStart {
+  readonly replay: Replay;
+  readonly fromRevision: number;
+  /** True if `replay` already has the newest revision. */
+  readonly isCurrent: boolean;
+}
+
 const byKey = (rows: readonly KeyValue[]): Values => new Map(rows.map((row) => [row.key, row]));
 
 /** Never rejects. */
@@ -136,15 +143,11 @@ async function replayChanges(
   oldest = Math.max(1, revision - REPLAYED_REVISIONS + 1),
 ): Promise<Replay> {
   const nothing: Replay = { values: new Map(), sampleBelow: revision };
-  // Earlier rows are kept only if no revision is skipped, since their keys may have changed in it.
-  const base = known !== null && known.revision <= revision && known.revision + 1 >= oldest ? known : null;
-  const rows = byKey(base?.rows ?? []);
-  for (const key of base?.deleted ?? []) rows.set(key, null);
-  const replay = { values: rows, sampleBelow: base === null ? oldest - 1 : (base.sampleBelow ?? 0) };
-  if (base?.revision === revision) return replay;
+  const { replay, fromRevision, isCurrent } = beginReplay(known, oldest, revision);
+  if (isCurrent) return replay;
   const done = new AbortController();
   const signal = AbortSignal.any([done.signal, AbortSignal.timeout(READ_DEADLINE_MS)]);
-  const query = { prefix: '', fromRevision: base === null ? oldest : base.revision + 1 };
+  const query = { prefix: '', fromRevision };
   let seen = 0;
   try {
     for await (const change of kv.watch(query, { signal, firstNode: node, deadlineMs: READ_DEADLINE_MS })) {
@@ -153,19 +156,31 @@ async function replayChanges(
       seen = change.revision;
       if (seen > revision) break;
       onChange(change.kv);
-      rows.set(change.key, change.kv);
+      replay.values.set(change.key, change.kv);
     }
   } catch (error) {
-    // The cluster has no watches, as in virtual time.
-    if (error instanceof ClusterError) return nothing;
-    // A limited token may not watch all keys.
-    if (error instanceof RpcError && error.kind === 'FORBIDDEN') return nothing;
+    if (isWatchUnavailable(error)) return nothing;
     if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
-    const next = Math.max(query.fromRevision, error.data.compactedBelow ?? revision) + 1;
+    const next = Math.max(fromRevision, error.data.compactedBelow ?? revision) + 1;
     return next > revision ? nothing : replayChanges(kv, { node, revision, known: null }, onChange, next);
   }
   // A watch that has reported nothing in time leaves the earlier rows outdated.
   return seen === 0 ? nothing : replay;
+}
+
+/** Continues from the known rows only if no revision is skipped, since their keys may have changed in it. */
+function beginReplay(known: KnownKeys | null, oldest: number, newest: number): ReplayStart {
+  const canContinue = known !== null && known.revision <= newest && known.revision + 1 >= oldest;
+  if (!canContinue) return { replay: { values: new Map(), sampleBelow: oldest - 1 }, fromRevision: oldest, isCurrent: false };
+  const { rows, revision, deleted = [], sampleBelow = 0 } = known;
+  const values = byKey(rows);
+  for (const key of deleted) values.set(key, null);
+  return { replay: { values, sampleBelow }, fromRevision: revision + 1, isCurrent: revision === newest };
+}
+
+/** A cluster in virtual time has no watches, and a limited token may not watch all keys. */
+function isWatchUnavailable(error: unknown): boolean {
+  return error instanceof ClusterError || (error instanceof RpcError && error.kind === 'FORBIDDEN');
 }
 
 /** Some keys that changed in the first revisions after `revision`, which must all exist. Never rejects. */

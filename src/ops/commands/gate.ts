@@ -73,21 +73,17 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
 
   const question: PreparedCommand['question'] = async (where) => {
     if (consequence !== null && consequence.level > 0) return consequence;
-    const confirmsAll = driver.confirmsChanges && spec.group !== 'faults';
-    if (effect === 'reads' || (where === 'argv' && !confirmsAll)) return null;
-    const isFinal = effect === 'irreversible' && where === 'prompt';
-    const ask = (text: string): ActionConsequence => ({ level: 1, text: isFinal ? `${text}; this cannot be undone` : text });
+    const rule = confirmationRule(spec, effect, driver, where);
+    if (rule === null) return null;
     try {
       const review = await spec.review?.(context, args);
       reviewed = review?.run;
-      if (review)
-        return review.text !== null && (review.isRisky || confirmsAll) ? { ...ask(review.text), details: review.details } : null;
-      if (!isFinal && !confirmsAll) return null;
-      const text = consequence?.text ?? (await spec.preview?.(context, args)) ?? (isFinal ? 'changes the cluster' : null);
-      return text === null ? null : ask(text);
+      if (review) return askAboutReview(rule, review);
+      if (!rule.isFinal && !rule.confirmsAll) return null;
+      return askAboutPreview(rule, consequence?.text ?? (await spec.preview?.(context, args)) ?? null);
     } catch (error) {
       const isRefusal = error instanceof UsageError || isCompacted(error) || context.signal.aborted;
-      if (!isRefusal) return ask(`what it affects cannot be read (${errorMessageOf(error)})`);
+      if (!isRefusal) return ask(rule, `what it affects cannot be read (${errorMessageOf(error)})`);
       reviewed = async () => commandResultFromError(withNextStep(error, help), false);
       return null;
     }
@@ -111,6 +107,38 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     }
   };
   return { spec, effect, action, consequence, question, run };
+}
+
+interface ConfirmationRule {
+  /** The driver wants each change confirmed, not only a risky one. */
+  readonly confirmsAll: boolean;
+  /** The question warns that the command cannot be undone. */
+  readonly isFinal: boolean;
+}
+
+/** Null if the command runs without a review or a preview. */
+function confirmationRule(
+  spec: CommandSpec,
+  effect: Effect,
+  driver: ClusterDriver,
+  where: 'prompt' | 'argv',
+): ConfirmationRule | null {
+  const confirmsAll = driver.confirmsChanges === true && spec.group !== 'faults';
+  if (effect === 'reads' || (where === 'argv' && !confirmsAll)) return null;
+  return { confirmsAll, isFinal: effect === 'irreversible' && where === 'prompt' };
+}
+
+function askAboutReview(rule: ConfirmationRule, { details, isRisky, text }: CommandReview): ActionConsequence | null {
+  return text !== null && (isRisky || rule.confirmsAll) ? { ...ask(rule, text), details } : null;
+}
+
+function askAboutPreview(rule: ConfirmationRule, preview: string | null): ActionConsequence | null {
+  if (preview !== null) return ask(rule, preview);
+  return rule.isFinal ? ask(rule, 'changes the cluster') : null;
+}
+
+function ask({ isFinal }: ConfirmationRule, text: string): ActionConsequence {
+  return { level: 1, text: isFinal ? `${text}; this cannot be undone` : text };
 }
 
 /**

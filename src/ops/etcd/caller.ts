@@ -5,7 +5,7 @@ import { toAbortError } from '../../client/call-errors.ts';
 import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { EtcdMember } from './members.ts';
-import { classifyEtcdFailure, isRefusal } from './transport/call-error.ts';
+import { classifyEtcdFailure, type EtcdCallFailure, isRefusal } from './transport/call-error.ts';
 import type { Request } from './transport/channel.ts';
 import type { Address, EtcdTransport } from './transport/transport.ts';
 
@@ -73,19 +73,15 @@ export class EtcdCaller {
       for (const [index, address] of candidates.entries()) {
         const leftMs = deadline.remainingMs;
         if (leftMs <= 0) throw finalError(last, deadline);
-        // A silent endpoint must leave time for the others.
-        const timeoutMs = index === candidates.length - 1 ? leftMs : Math.min(leftMs, Math.max(MIN_ATTEMPT_MS, leftMs / 2));
+        const timeoutMs = attemptTimeoutMs(leftMs, index === candidates.length - 1);
         try {
           const response = await this.transport.call(address, method, request, { changes, needsLeader, signal, timeoutMs });
           this.noteAnswer(address.url);
           if (node === undefined) this.#preferred = address.url;
           return response;
         } catch (error) {
-          const failure = classifyEtcdFailure(error, changes);
-          last = node === undefined && !isRefusal(error) ? this.#withAdvice(failure.error) : failure.error;
-          const isOfMember = last.kind === 'NO_QUORUM' || last.kind === 'OVERLOADED';
-          if (isOfMember || last.outcome === 'unknown') this.noteFailure(address.url);
-          if (!isOfMember) throw last;
+          const failure = this.#failOver(address, error, options);
+          last = failure.error;
           mayRetry ||= failure.mayRetry;
         }
       }
@@ -93,6 +89,16 @@ export class EtcdCaller {
       await deadline.sleep(RETRY_DELAY_MS);
     } while (retries.remainingMs > RETRY_DELAY_MS);
     throw finalError(last, deadline);
+  }
+
+  /** Notes a failed attempt. Returns the failure if another endpoint may be tried, and otherwise throws its error. */
+  #failOver({ url }: Address, thrown: unknown, { changes = false, node }: EtcdCallOptions): EtcdCallFailure {
+    const failure = classifyEtcdFailure(thrown, changes);
+    const error = node === undefined && !isRefusal(thrown) ? this.#withAdvice(failure.error) : failure.error;
+    const isOfMember = error.kind === 'NO_QUORUM' || error.kind === 'OVERLOADED';
+    if (isOfMember || error.outcome === 'unknown') this.noteFailure(url);
+    if (!isOfMember) throw error;
+    return { ...failure, error };
   }
 
   #withAdvice(error: RpcError): RpcError {
@@ -106,6 +112,11 @@ export class EtcdCaller {
     if (member !== undefined && member.url !== '') return member;
     throw new RpcError('NO_QUORUM', { detail: `${node} cannot be asked: ${member?.unusable ?? 'it is not a member'}` });
   }
+}
+
+/** A silent endpoint must leave time for the others. */
+function attemptTimeoutMs(leftMs: number, isLastEndpoint: boolean): number {
+  return isLastEndpoint ? leftMs : Math.min(leftMs, Math.max(MIN_ATTEMPT_MS, leftMs / 2));
 }
 
 /** A call that its caller has cancelled says nothing about the members. */

@@ -266,19 +266,31 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
 
 function describeClientFault(action: ClientFaultAction): string {
   const [clients, nodes] = [action.client ?? 'clients', list(action.nodes)];
-  if (action.type === 'lose-reply') {
-    const { count, method, nth, prefix, share } = action;
-    if (method !== undefined || nth !== undefined || prefix !== undefined) {
-      const selected = `${method ?? 'all'} writes${prefix === undefined ? '' : ` under ${prefix}`} of ${clients} on ${nodes}`;
-      const amount = share < 1 ? percent(share) : `${count}`;
-      return `among ${selected}, ${amount} will commit without a reply${nth === undefined ? '' : `, from number ${nth} on`}`;
-    }
-    if (share === 1 && count === 1) return `the next write of ${clients} on ${nodes} commits, and its reply is lost`;
-    const everyWrite = count === null ? 'all writes' : `the next ${count} writes`;
-    const writes = share < 1 ? `${percent(share)} of the writes` : everyWrite;
-    const most = share < 1 && count !== null ? `, at most ${count}` : '';
-    return `${writes} of ${clients} on ${nodes} commit without a reply${most}`;
+  if (action.type === 'client-link') return describeClientLink(action, clients, nodes);
+  const origin = `of ${clients} on ${nodes}`;
+  const isSelective = action.method !== undefined || action.nth !== undefined || action.prefix !== undefined;
+  return isSelective ? describeSelectedLostReplies(action, origin) : describeLostReplies(action, origin);
+}
+
+function describeLostReplies({ count, share }: ClientFaultAction & { type: 'lose-reply' }, origin: string): string {
+  if (share < 1) {
+    const limit = count === null ? '' : `, at most ${count}`;
+    return `${percent(share)} of the writes ${origin} commit without a reply${limit}`;
   }
+  if (count === null) return `all writes ${origin} commit without a reply`;
+  if (count === 1) return `the next write ${origin} commits, and its reply is lost`;
+  return `the next ${count} writes ${origin} commit without a reply`;
+}
+
+function describeSelectedLostReplies(action: ClientFaultAction & { type: 'lose-reply' }, origin: string): string {
+  const { count, method = 'all', nth, prefix, share } = action;
+  const under = prefix === undefined ? '' : ` under ${prefix}`;
+  const amount = share < 1 ? percent(share) : `${count}`;
+  const start = nth === undefined ? '' : `, from number ${nth} on`;
+  return `among ${method} writes${under} ${origin}, ${amount} will commit without a reply${start}`;
+}
+
+function describeClientLink(action: ClientFaultAction & { type: 'client-link' }, clients: string, nodes: string): string {
   const [from, to] = action.direction === 'requests' ? [clients, nodes] : [nodes, clients];
   const path = action.bothWays ? `messages between ${from} and ${to}` : `${action.direction} from ${from} to ${to}`;
   if (action.delayMs !== null) return `${path} take ${spanText(action.delayMs)} ms longer`;

@@ -17,43 +17,53 @@ export interface MemberChangeConsequence {
 const NEW_NODE = asNodeId('new node');
 
 export function predictMemberChange(status: ClusterStatus, action: MembershipChangeAction): MemberChangeConsequence {
-  const voters = listVoters(status);
-  const name = action.node ?? 'the new node';
   switch (action.type) {
     case 'add-member':
-      if (status.nodes.some(({ id }) => id === name)) return harmless(`${name} is already a member`);
-      if (!doesClusterReportLogEntries(status)) {
-        const faults = status.dir === null ? '' : '; link faults are refused while it is a member';
-        return harmless(`${name} joins without a vote, until member promote gives it one${faults}`);
-      }
-      if (action.staysLearner) return harmless(`${name} joins as a permanent learner, without a vote`);
-      return harmless(`${name} joins without a vote until it has caught up; then ${countVoters(status, [...voters, NEW_NODE])}`);
+      return harmless(describeAddition(status, action));
     case 'promote-member':
-      if (voters.includes(action.node)) return harmless(`${name} is already a voter`);
-      return withQuorum(status, [...voters, action.node], `${name} gets a vote`);
-    case 'remove-member': {
-      if (!status.nodes.some(({ id }) => id === name)) return harmless(`${name} is not a member`);
-      if (voters.length === 1 && voters[0] === name)
-        return harmless(`${name} is the only voter, so it can leave only once another member has a vote`);
-      if (!voters.includes(action.node)) return harmless(`${name} has no vote: the quorum stays as it is`);
-      const handover = doesClusterReportLogEntries(status)
-        ? 'transfers leadership first'
-        : 'leaves, so writes pause for an election';
-      const first = status.leader === action.node ? `${name} leads and ${handover}` : `${name} leaves`;
-      return withQuorum(
-        status,
-        voters.filter((id) => id !== action.node),
-        first,
-      );
-    }
-    case 'update-member': {
-      const position = action.address === null ? 'another port' : `${action.address.host}:${action.address.port}`;
-      if (status.nodes.length === 1)
-        return harmless(`${name} is the only node, so clients must be reconfigured to use ${position}`);
-      return harmless(`the other nodes will look for ${name} at ${position}`);
-    }
+      return predictPromotion(status, action.node);
+    case 'remove-member':
+      return predictRemoval(status, action.node);
+    case 'update-member':
+      return harmless(describeMove(status, action));
   }
 }
+
+function describeAddition(status: ClusterStatus, action: MembershipChangeAction & { type: 'add-member' }): string {
+  const name = action.node ?? 'the new node';
+  if (isMember(status, name)) return `${name} is already a member`;
+  if (!doesClusterReportLogEntries(status)) {
+    const faults = status.dir === null ? '' : '; link faults are refused while it is a member';
+    return `${name} joins without a vote, until member promote gives it one${faults}`;
+  }
+  if (action.staysLearner) return `${name} joins as a permanent learner, without a vote`;
+  return `${name} joins without a vote until it has caught up; then ${countVoters(status, [...listVoters(status), NEW_NODE])}`;
+}
+
+function predictPromotion(status: ClusterStatus, node: NodeId): MemberChangeConsequence {
+  const voters = listVoters(status);
+  if (voters.includes(node)) return harmless(`${node} is already a voter`);
+  return withQuorum(status, [...voters, node], `${node} gets a vote`);
+}
+
+function predictRemoval(status: ClusterStatus, node: NodeId): MemberChangeConsequence {
+  const voters = listVoters(status);
+  if (!isMember(status, node)) return harmless(`${node} is not a member`);
+  if (!voters.includes(node)) return harmless(`${node} has no vote: the quorum stays as it is`);
+  if (voters.length === 1) return harmless(`${node} is the only voter, so it can leave only once another member has a vote`);
+  const remaining = voters.filter((id) => id !== node);
+  if (status.leader !== node) return withQuorum(status, remaining, `${node} leaves`);
+  const handover = doesClusterReportLogEntries(status) ? 'transfers leadership first' : 'leaves, so writes pause for an election';
+  return withQuorum(status, remaining, `${node} leads and ${handover}`);
+}
+
+function describeMove(status: ClusterStatus, { address, node }: MembershipChangeAction & { type: 'update-member' }): string {
+  const position = address === null ? 'another port' : `${address.host}:${address.port}`;
+  if (status.nodes.length === 1) return `${node} is the only node, so clients must be reconfigured to use ${position}`;
+  return `the other nodes will look for ${node} at ${position}`;
+}
+
+const isMember = ({ nodes }: ClusterStatus, name: string): boolean => nodes.some(({ id }) => id === name);
 
 const harmless = (text: string): MemberChangeConsequence => ({ stopsWrites: false, text });
 

@@ -4,6 +4,7 @@ import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
+import type { CommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
@@ -15,6 +16,9 @@ import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
+
+/** Commands that may change the leader or the state of nodes. */
+const CHANGES_STATUS = /^\s*(fault|kill|restart|pause|resume|transfer|elect|heal|undo)/;
 
 export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -61,9 +65,8 @@ async function runScript(
   let exit = 0;
   try {
     for await (const line of given.length === 0 ? readLines(io.input, interrupt.signal) : given) {
-      if (interrupt.signal.aborted) return exit === 0 ? 1 : exit;
       const text = line.trim();
-      if (text === 'quit' || text === 'exit') break;
+      if (interrupt.signal.aborted || text === 'quit' || text === 'exit') break;
       const result = await runShellLine(line, {
         driver,
         marked: [],
@@ -77,21 +80,19 @@ async function runScript(
       journal = updateJournal(journal, labelOfLine(line), result);
       lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
       if (result.lines.length === 0 && result.json === null) continue;
-      // Adds a newline to a value that the shell prints as text, so that the next output begins on its own line. Binary values
-      // are not changed.
-      const raw =
-        result.raw === undefined || result.raw.endsWith('\n') || result.raw === '' || isNonUtf8ByteText(result.raw)
-          ? result
-          : { ...result, raw: `${result.raw}\n` };
-      const code = await printCommandResult(io, globals, raw);
+      const code = await printCommandResult(io, globals, withFinalNewline(result));
       if (exit === 0) exit = code;
-      // Refreshes the cluster status after commands that may change the leader or the state of nodes.
-      if (result.json !== null && /^\s*(fault|kill|restart|pause|resume|transfer|elect|heal|undo)/.test(line))
-        await driver.refresh(1_000);
+      if (result.json !== null && CHANGES_STATUS.test(line)) await driver.refresh(1_000);
     }
-    if (interrupt.signal.aborted && exit === 0) exit = 1;
+    return interrupt.signal.aborted && exit === 0 ? 1 : exit;
   } finally {
     interrupt.done();
   }
-  return exit;
+}
+
+/** Ends a text value with a newline, so that the next output begins on its own line. Binary values are not changed. */
+function withFinalNewline(result: CommandResult): CommandResult {
+  const { raw = '' } = result;
+  if (raw === '' || raw.endsWith('\n') || isNonUtf8ByteText(raw)) return result;
+  return { ...result, raw: `${raw}\n` };
 }

@@ -56,28 +56,50 @@ function over(state: State, before: LessonState | null): State {
 
 const isQuestionHidden = ({ folded, shown: { kind } }: LessonState): boolean => folded && (kind === 'ask' || kind === 'guess');
 
+const send = (state: State, input: LessonUserInput | null): State => emit(state, { type: 'lesson', input });
+
+const withTyped = (state: State, lesson: LessonState, typed: string): State => ({ ...state, lesson: { ...lesson, typed } });
+
 function onKey(state: State, pressed: string): State | null {
   const { lesson } = state;
   if (lesson === null) return null;
   const letter = LESSON_LETTERS.find((each) => lessonKey(state, each) === pressed);
   if (letter === undefined && LESSON_LETTERS.includes(pressed)) return null;
   const name = letter ?? pressed;
+  return onControlKey(state, lesson, name) ?? onAnswerKey(state, lesson, name);
+}
+
+/** Handles the keys that fold the lesson, leave it, or move through its pages. */
+function onControlKey(state: State, lesson: LessonState, name: string): State | null {
   const { shown, typed } = lesson;
-  const send = (input: LessonUserInput | null): State => emit(state, { type: 'lesson', input });
-  const withTyped = (text: string): State => ({ ...state, lesson: { ...lesson, typed: text } });
-  if (name === 'z') return { ...state, lesson: { ...lesson, folded: !lesson.folded } };
-  if (name === 'Q') return send(null);
-  if (name === 'X')
-    return shown.exercise === undefined ? null : emit(send({ type: 'exercise' }), { type: 'quit', detach: false });
-  if (name === 'backspace') return typed === '' ? send({ type: 'back' }) : withTyped(typed.slice(0, -1));
-  if (name === 'enter') return send(typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
-  if (name === 'r' && shown.repeats) return send({ type: 'repeat' });
+  switch (name) {
+    case 'z':
+      return { ...state, lesson: { ...lesson, folded: !lesson.folded } };
+    case 'Q':
+      return send(state, null);
+    case 'X':
+      return shown.exercise === undefined ? null : emit(send(state, { type: 'exercise' }), { type: 'quit', detach: false });
+    case 'backspace':
+      return typed === '' ? send(state, { type: 'back' }) : withTyped(state, lesson, typed.slice(0, -1));
+    case 'enter':
+      return send(state, typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
+    case 'r':
+      return shown.repeats ? send(state, { type: 'repeat' }) : null;
+    default:
+      return null;
+  }
+}
+
+/** Handles the letter of a choice or a digit of a guess, while the question is open and visible. */
+function onAnswerKey(state: State, lesson: LessonState, name: string): State | null {
+  const { shown, typed } = lesson;
   if (shown.past || isQuestionHidden(lesson)) return null;
   if (shown.kind === 'ask') {
-    const choice = name.length === 1 ? 'abcd'.indexOf(name) : -1;
-    return choice < 0 || choice >= shown.choices.length ? null : send({ type: 'choose', choice });
+    const choice = ['a', 'b', 'c', 'd'].indexOf(name);
+    return choice < 0 || choice >= shown.choices.length ? null : send(state, { type: 'choose', choice });
   }
-  return shown.kind === 'guess' && /^[0-9]$/.test(name) ? withTyped(`${typed}${name}`.slice(0, MAX_DIGITS)) : null;
+  if (shown.kind !== 'guess' || !/^[0-9]$/.test(name)) return null;
+  return withTyped(state, lesson, `${typed}${name}`.slice(0, MAX_DIGITS));
 }
 
 function keyEntries(current: State): readonly HelpEntry[] {

@@ -2,6 +2,7 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
+import type { MessageRow, TraceRow } from '../../../ops/cluster/trace/message-log.ts';
 import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { clickable, dim, fitRow, highlight, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
@@ -22,6 +23,17 @@ const TEXT_CELLS = FULL_MESSAGE_CELLS + OUTCOME_CELLS;
 /** With less room for the messages, the times are hidden. */
 const MIN_TEXT_CELLS = MESSAGE_CELLS + OUTCOME_CELLS;
 
+type RoleRow = Extract<TraceRow, { readonly type: 'role' }>;
+
+interface Layout {
+  /** The node of each lane. */
+  readonly ids: readonly string[];
+  /** Cells from one lane to the next. */
+  readonly pitch: number;
+  readonly textCells: number;
+  readonly glyphs: Glyphs;
+}
+
 /** With `cursor` past the last line, it shows the newest lines and marks none. */
 export function drawDiagram(
   state: State,
@@ -34,45 +46,10 @@ export function drawDiagram(
   const [width, room] = [box.width - 2, Math.max(0, box.height - 2)];
   const left = width - TIME_CELLS - 3 * ids.length < MIN_TEXT_CELLS ? 2 : TIME_CELLS;
   const pitch = clamp(Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length)), 3, 10);
-  const textCells = width - left - pitch * ids.length;
-
-  /** Puts the line's arrow or mark on `lanes`, and returns the text beside them. */
-  const draw = (line: TraceLine, lanes: Span[]): Row => {
-    if (line.type !== 'row') return line.type === 'fold' ? textRow(describeFold(line.rows), 'dim') : [];
-    const { row } = line;
-    if (row.type === 'note') return textRow(shorten(row.text, textCells), 'key');
-    if (row.type === 'role') {
-      const { node, role } = row;
-      const otherRole = role.endsWith('candidate') ? 'candidate' : 'follower';
-      const glyph = role === 'leader' || role === 'down' ? role : otherRole;
-      if (ids.includes(node)) lanes[ids.indexOf(node) * pitch] = span(glyphs[glyph], role === 'leader' ? role : 'warn');
-      const text = `${node} ${role}${role === 'down' ? '' : ` T${row.term}`}`;
-      const reason = shorten(`: ${formatElectionReason(row.reason, node)}`, textCells - text.length);
-      return [span(text, role === 'leader' ? role : 'bold'), dim(reason)];
-    }
-    const { message, end } = row;
-    const [from, to] = [ids.indexOf(message.from) * pitch, ids.indexOf(message.to) * pitch];
-    const hasLanes = from >= 0 && to >= 0 && from !== to;
-    if (hasLanes) {
-      const [style, way] = [termStyle(Number(message.fields['term']) || 0), Math.sign(to - from)];
-      lanes.fill(span(end === null ? glyphs.absent : glyphs.horizontal, style), Math.min(from, to) + 1, Math.max(from, to));
-      lanes[from] = span(glyphs.linkOk, style);
-      lanes[to - way] = end?.type === 'dropped' ? span(glyphs.down, 'bad') : span(way > 0 ? '>' : '<', style);
-    }
-    const { word, tone } = outcomeOf(row);
-    const ends = hasLanes ? '' : `${message.from}>${message.to} `;
-    const usual = clamp(textCells - OUTCOME_CELLS, MESSAGE_CELLS, FULL_MESSAGE_CELLS);
-    const cells = Math.max(8, Math.min(usual, textCells - Math.max(12, word.length) - 1));
-    const texts = summarizeMessage(message);
-    const text = textRow(ends + (firstFitting(texts, cells - ends.length) || texts.at(-1)));
-    return [...fitRow(text, cells, glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
-  };
-
+  const layout: Layout = { ids, pitch, textCells: width - left - pitch * ids.length, glyphs };
   const top = clamp(cursor - Math.floor(room / 3), 0, lines.length - room);
   const rows = lines.slice(top, top + room).map((line, i) => {
-    const lane = line.type === 'fold' ? ':' : glyphs.vertical;
-    const lanes = Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? lane : ' '));
-    const text = draw(line, lanes);
+    const [lanes, text] = [drawLanes(line, layout), describeLine(line, layout)];
     const time = left === TIME_CELLS ? formatTraceTime(state, line.time) : '';
     const row = [span(top + i === cursor ? glyphs.cursor : ' ', 'key'), dim(`${time} `.padStart(left - 1)), ...lanes, ...text];
     return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: 'row', index: top + i });
@@ -84,6 +61,71 @@ export function drawDiagram(
     rows.length === 0 && state.lesson !== null ? [textRow(' Nothing yet.', 'dim')] : rows,
     glyphs,
   );
+}
+
+/** Returns one span for each cell, with the line's arrow or mark on top of the lanes. */
+function drawLanes(line: TraceLine, layout: Layout): Row {
+  const { ids, pitch, glyphs } = layout;
+  const lane = line.type === 'fold' ? ':' : glyphs.vertical;
+  const lanes = Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? lane : ' '));
+  if (line.type !== 'row') return lanes;
+  const { row } = line;
+  if (row.type === 'role' && ids.includes(row.node)) lanes[ids.indexOf(row.node) * pitch] = markOf(row, glyphs);
+  if (row.type === 'message' && hasArrow(row, layout)) drawArrow(lanes, row, layout);
+  return lanes;
+}
+
+function markOf({ role }: RoleRow, glyphs: Glyphs): Span {
+  if (role === 'leader') return span(glyphs.leader, 'leader');
+  if (role === 'down') return span(glyphs.down, 'warn');
+  return span(role.endsWith('candidate') ? glyphs.candidate : glyphs.follower, 'warn');
+}
+
+function hasArrow({ message: { from, to } }: MessageRow, { ids }: Layout): boolean {
+  return from !== to && ids.includes(from) && ids.includes(to);
+}
+
+function drawArrow(lanes: Span[], { message, end }: MessageRow, { ids, pitch, glyphs }: Layout): void {
+  const [from, to] = [ids.indexOf(message.from) * pitch, ids.indexOf(message.to) * pitch];
+  const style = termStyle(Number(message.fields['term']) || 0);
+  const direction = Math.sign(to - from);
+  const shaft = span(end === null ? glyphs.absent : glyphs.horizontal, style);
+  const head = span(direction > 0 ? '>' : '<', style);
+  lanes.fill(shaft, Math.min(from, to) + 1, Math.max(from, to));
+  lanes[from] = span(glyphs.linkOk, style);
+  lanes[to - direction] = end?.type === 'dropped' ? span(glyphs.down, 'bad') : head;
+}
+
+/** Returns the text beside the lanes. */
+function describeLine(line: TraceLine, layout: Layout): Row {
+  if (line.type === 'flight') return [];
+  if (line.type === 'fold') return textRow(describeFold(line.rows), 'dim');
+  switch (line.row.type) {
+    case 'note':
+      return textRow(shorten(line.row.text, layout.textCells), 'key');
+    case 'role':
+      return describeRole(line.row, layout);
+    case 'message':
+      return describeMessage(line.row, layout);
+  }
+}
+
+function describeRole({ node, reason, role, term }: RoleRow, { textCells }: Layout): Row {
+  const text = role === 'down' ? `${node} down` : `${node} ${role} T${term}`;
+  const why = shorten(`: ${formatElectionReason(reason, node)}`, textCells - text.length);
+  return [span(text, role === 'leader' ? role : 'bold'), dim(why)];
+}
+
+function describeMessage(row: MessageRow, layout: Layout): Row {
+  const { message } = row;
+  const { textCells, glyphs } = layout;
+  const { word, tone } = outcomeOf(row);
+  const ends = hasArrow(row, layout) ? '' : `${message.from}>${message.to} `;
+  const usual = clamp(textCells - OUTCOME_CELLS, MESSAGE_CELLS, FULL_MESSAGE_CELLS);
+  const cells = Math.max(8, Math.min(usual, textCells - Math.max(12, word.length) - 1));
+  const texts = summarizeMessage(message);
+  const text = textRow(ends + (firstFitting(texts, cells - ends.length) || texts.at(-1)));
+  return [...fitRow(text, cells, glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
 }
 
 /** Drops a trailing duration or clause from a text that does not fit. */

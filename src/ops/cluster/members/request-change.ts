@@ -35,6 +35,14 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
 };
 
 /**
+ * What the attempts so far have done to the cluster.
+ * - `unchanged`: none was sent, or all were refused.
+ * - `unknown`: one may have made the change.
+ * - `accepted`: a leader has accepted a removal, which the next attempt must confirm.
+ */
+type Progress = 'unchanged' | 'unknown' | 'accepted';
+
+/**
  * Resolves when the membership change is complete, even if the response of an earlier leader was lost. Rejects with the
  * leader's RpcError, or with a ClusterError if there is no leader.
  *
@@ -47,40 +55,59 @@ export async function requestMembershipChange(
   params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  let wasDone: boolean | null = null;
-  let mayBeDone = false;
-  let isAccepted = false;
+  const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
+  let progress: Progress = 'unchanged';
+  let wasDoneBefore: boolean | null = null;
   for (;;) {
     const leader = await findLeader(admin, nodes());
-    if (!mayBeDone) throwIfInterrupted(signal);
-    if (signal?.aborted && !isAccepted) throw unknownOutcome();
+    stopIfInterrupted(progress, signal);
     const isLast = performance.now() > deadline;
     if (leader === null) {
-      if (isLast && mayBeDone) throw unknownOutcome();
-      if (isLast) throw new ClusterError('There is no leader, so nothing was changed. See status.');
+      if (isLast) throw finalError(progress, new ClusterError('There is no leader, so nothing was changed. See status.'));
       await sleep(RETRY_MS);
       continue;
     }
-    wasDone ??= isChangeDone(method, params.id, leader);
+    wasDoneBefore ??= isChangeDone(method, params.id, leader);
     try {
-      const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
       await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + REQUEST_MS, retry: false });
-      if (isAccepted || method !== 'cluster.removeMember') return;
-      isAccepted = true;
-      mayBeDone = true;
-      wasDone = false;
-      continue;
+      if (progress === 'accepted' || method !== 'cluster.removeMember') return;
+      progress = 'accepted';
     } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      if (error.kind === 'METHOD_NOT_FOUND')
-        throw new ClusterError(`The leader ${leader.id} runs release 0.1.0, which cannot change members: update it first.`);
-      if (!wasDone && error.data.reason !== undefined && error.data.reason === REFUSAL_WHEN_DONE[method]) return;
+      assertUnderstood(error, leader.id);
+      // A request for a change that was complete before the first attempt is a mistake, so its refusal is reported.
+      const isOwnChange = progress === 'accepted' || !wasDoneBefore;
+      if (isOwnChange && isRefusedAsDone(method, error)) return;
       if (!isRetryable(error)) throw error;
-      mayBeDone ||= error.kind === 'UNKNOWN_OUTCOME';
-      if (isLast) throw mayBeDone ? unknownOutcome() : error;
+      progress = progressAfter(progress, error);
+      if (isLast) throw finalError(progress, error);
+      await sleep(RETRY_MS);
     }
-    await sleep(RETRY_MS);
   }
+}
+
+function stopIfInterrupted(progress: Progress, signal: AbortSignal | undefined): void {
+  if (progress === 'unchanged') throwIfInterrupted(signal);
+  if (progress === 'unknown' && signal?.aborted) throw unknownOutcome();
+}
+
+/** Throws unless `error` is the RpcError of a call to a leader that can change members. */
+function assertUnderstood(error: unknown, leader: NodeId): asserts error is RpcError {
+  if (!(error instanceof RpcError)) throw error;
+  if (error.kind === 'METHOD_NOT_FOUND')
+    throw new ClusterError(`The leader ${leader} runs release 0.1.0, which cannot change members: update it first.`);
+}
+
+function isRefusedAsDone(method: MembershipRpcMethod, { data }: RpcError): boolean {
+  return data.reason === REFUSAL_WHEN_DONE[method];
+}
+
+function progressAfter(progress: Progress, { kind }: RpcError): Progress {
+  return progress === 'unchanged' && kind === 'UNKNOWN_OUTCOME' ? 'unknown' : progress;
+}
+
+/** The last error is the outcome only if no attempt can have made the change. */
+function finalError(progress: Progress, last: Error): Error {
+  return progress === 'unchanged' ? last : unknownOutcome();
 }
 
 const unknownOutcome = (): RpcError =>

@@ -9,6 +9,9 @@ import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { toStoredFault } from '../faults/active-fault.ts';
 import type { RecordedNodeChange, RecordingFrame } from './read-frame.ts';
 
+/** An unchanged field is left out. A field that has lost its value is null, or an empty list. */
+type ChangedFields = Omit<RecordedNodeChange, 'id'>;
+
 export class FrameEncoder {
   #last: ClusterStatus | null = null;
   /** The last recorded status fields of each node, by name; lists and objects as JSON text. */
@@ -41,28 +44,26 @@ export class FrameEncoder {
     if (old === node) return [];
     // If the node or its status was missing in the last frame of the recording, its whole status must be written again.
     if (old?.status == null) this.#fields.delete(node.id);
-    const seen = node.seenAt === null ? null : Math.round(node.seenAt + toWall);
     const status = node.status === old?.status ? undefined : this.#statusChange(node.id, node.status);
-    const gone = Object.keys(old?.status ?? {}).filter((name) => node.status !== null && !(name in node.status));
-    for (const name of gone) this.#fields.get(node.id)?.delete(name);
+    const gone = this.#dropMissingFields(old, node);
     return [
       {
         id: node.id,
-        ...(old?.url === node.url ? {} : { url: node.url }),
-        ...(old?.pid === node.pid ? {} : { pid: node.pid }),
-        ...(old?.state === node.state ? {} : { state: node.state }),
-        ...(old !== null && old.seenAt === node.seenAt ? {} : { seen }),
+        ...processChange(old, node, toWall),
         ...(status === undefined ? {} : { status }),
-        ...(isSameValue(old?.database, node.database) ? {} : { database: node.database ?? null }),
-        ...(isSameValue(old?.alarms, node.alarms) ? {} : { alarms: node.alarms ?? [] }),
-        ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
-        ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
-        ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
-        ...(old?.route === node.route ? {} : { route: node.route ?? null }),
-        ...(old?.answer === node.answer ? {} : { answer: node.answer ?? null }),
+        ...databaseChange(old, node),
+        ...reachabilityChange(old, node),
         ...(gone.length === 0 ? {} : { gone }),
       },
     ];
+  }
+
+  /** Drops the recorded fields that the node's new status lacks, and returns their names. */
+  #dropMissingFields(old: ObservedNode | null, { id, status }: ObservedNode): string[] {
+    if (old?.status == null || status === null) return [];
+    const missing = Object.keys(old.status).filter((name) => !(name in status));
+    for (const name of missing) this.#fields.get(id)?.delete(name);
+    return missing;
   }
 
   #statusChange(id: NodeId, status: MemberStatus | null): Record<string, unknown> | null {
@@ -78,6 +79,33 @@ export class FrameEncoder {
     }
     return changed;
   }
+}
+
+function processChange(old: ObservedNode | null, node: ObservedNode, toWall: number): ChangedFields {
+  const seen = node.seenAt === null ? null : Math.round(node.seenAt + toWall);
+  return {
+    ...(old?.url === node.url ? {} : { url: node.url }),
+    ...(old?.pid === node.pid ? {} : { pid: node.pid }),
+    ...(old?.state === node.state ? {} : { state: node.state }),
+    ...(old !== null && old.seenAt === node.seenAt ? {} : { seen }),
+  };
+}
+
+function databaseChange(old: ObservedNode | null, node: ObservedNode): ChangedFields {
+  return {
+    ...(isSameValue(old?.database, node.database) ? {} : { database: node.database ?? null }),
+    ...(isSameValue(old?.alarms, node.alarms) ? {} : { alarms: node.alarms ?? [] }),
+  };
+}
+
+function reachabilityChange(old: ObservedNode | null, node: ObservedNode): ChangedFields {
+  return {
+    ...(old?.silence === node.silence ? {} : { silence: node.silence ?? null }),
+    ...(old?.unknown === node.unknown ? {} : { unknown: node.unknown ?? null }),
+    ...(old?.exitReason === node.exitReason ? {} : { exitReason: node.exitReason ?? null }),
+    ...(old?.route === node.route ? {} : { route: node.route ?? null }),
+    ...(old?.answer === node.answer ? {} : { answer: node.answer ?? null }),
+  };
 }
 
 const isSameValue = (one: object | undefined, other: object | undefined): boolean =>

@@ -65,22 +65,17 @@ export class WatchCursor {
 
   /** Reads the next events without moving. A revision is split only if it does not fit into its own notification. */
   read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
-    const events: WatchEvent[] = [];
-    let bytes = 0;
+    const notification = new NotificationBuilder(this.#prevKv);
+    const { events } = notification;
     let next = this.next(indexed);
     for (let left = MAX_REVISIONS; next <= indexed && left > 0; next = this.next(indexed, next + 1)) {
       const before = events.length;
+      const isFirstRevision = before === 0;
+      const maxBytes = isFirstRevision ? MAX_BYTES : LIMITS.rangeBytes;
       const selected = history.select(next, this.#range);
       for (let part = next === this.#next ? this.#part : 0; part < selected.length; part += 1) {
-        const change = history.changeOf(next, selected[part] ?? 0);
-        const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonKeyBytes(change.key);
-        const allBytes = ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
-        const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
-        bytes += hasPrevKv ? allBytes : ownBytes;
-        if (events.length === LIMITS.watchEvents || bytes > (before === 0 ? MAX_BYTES : LIMITS.rangeBytes)) {
-          return before > 0 ? { events: events.slice(0, before), next, part: 0 } : { events, next, part };
-        }
-        events.push(eventOf(change, hasPrevKv));
+        if (notification.tryAdd(history.changeOf(next, selected[part] ?? 0), maxBytes)) continue;
+        return isFirstRevision ? { events, next, part } : { events: events.slice(0, before), next, part: 0 };
       }
       left -= Math.max(1, history.countOf(next));
     }
@@ -114,6 +109,29 @@ export class WatchCursor {
 
   #notedBefore(revision: number): number {
     return bisect(0, this.#noted.length, (at) => (this.#noted[at] ?? 0) < revision);
+  }
+}
+
+/** Collects the events of one notification, and counts their bytes. */
+class NotificationBuilder {
+  readonly events: WatchEvent[] = [];
+  readonly #prevKv: boolean;
+  #bytes = 0;
+
+  constructor(prevKv: boolean) {
+    this.#prevKv = prevKv;
+  }
+
+  /** Returns false if the event does not fit. Its previous version is left out if no notification could hold both. */
+  tryAdd(change: KeyChange, maxBytes: number): boolean {
+    const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonKeyBytes(change.key);
+    const allBytes = ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
+    const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
+    const bytes = this.#bytes + (hasPrevKv ? allBytes : ownBytes);
+    if (this.events.length === LIMITS.watchEvents || bytes > maxBytes) return false;
+    this.#bytes = bytes;
+    this.events.push(eventOf(change, hasPrevKv));
+    return true;
   }
 }
 

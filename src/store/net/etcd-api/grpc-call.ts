@@ -17,6 +17,8 @@ const DECOMPRESS = new Map([
   ['deflate', inflateSync],
 ]);
 
+const notOneRequestError = (): EtcdError => ownError('unimplemented', 'this method takes exactly one request');
+
 export class GrpcCall {
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
@@ -26,6 +28,9 @@ export class GrpcCall {
   #chunks: Buffer[] = [];
   #bytes = 0;
   #neededBytes = PREFIX_BYTES;
+  /** The progress of `readOne`: it reserves room when the prefix is complete, and then collects the message. */
+  #isReserved = false;
+  #onlyMessage: Buffer | null = null;
   #status: OutgoingHttpHeaders | null = null;
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
@@ -54,28 +59,16 @@ export class GrpcCall {
    */
   readOne(maxBytes: number, reserve: (bytes: number) => boolean = () => true): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      let message: Buffer | undefined;
-      let isReserved = false;
-      const refuse = (): void => reject(ownError('unimplemented', 'this method takes exactly one request'));
       this.stream.on('data', (chunk: Buffer) => {
         if (!this.isOpen) return;
-        if (!isReserved && this.#bytes + chunk.length >= PREFIX_BYTES) {
-          isReserved = true;
-          const prefix = this.#bytes === 0 ? chunk : Buffer.concat([...this.#chunks, chunk], PREFIX_BYTES);
-          const size = prefix.readUInt32BE(1);
-          if (size <= maxBytes && !reserve(prefix[0] === 0 ? size : maxBytes)) return void this.stream.pause().unshift(chunk);
-        }
+        if (!this.#reserveOnce(chunk, maxBytes, reserve)) return void this.stream.pause().unshift(chunk);
         try {
-          for (const next of this.#split(chunk, maxBytes)) {
-            if (message !== undefined) return refuse();
-            message = next;
-          }
-          if (message !== undefined && this.#bytes > 0) refuse();
+          this.#collectOnlyMessage(chunk, maxBytes);
         } catch (error) {
           reject(error);
         }
       });
-      this.stream.on('end', () => (message === undefined ? refuse() : resolve(message)));
+      this.stream.on('end', () => (this.#onlyMessage === null ? reject(notOneRequestError()) : resolve(this.#onlyMessage)));
       this.stream.on('aborted', () => reject(cancelledError()));
     });
   }
@@ -156,6 +149,27 @@ export class GrpcCall {
       this.stream.on('readable', drain);
       drain();
     });
+  }
+
+  /** Calls `reserve` if `chunk` completes the first prefix. Returns false if the chunk must wait for room. */
+  #reserveOnce(chunk: Buffer, maxBytes: number, reserve: (bytes: number) => boolean): boolean {
+    if (this.#isReserved || this.#bytes + chunk.length < PREFIX_BYTES) return true;
+    this.#isReserved = true;
+    const prefix = this.#bytes === 0 ? chunk : Buffer.concat([...this.#chunks, chunk], PREFIX_BYTES);
+    const size = prefix.readUInt32BE(1);
+    // A message that is too large needs no room, because `#split` refuses it.
+    if (size > maxBytes) return true;
+    const isCompressed = prefix[0] !== 0;
+    return reserve(isCompressed ? maxBytes : size);
+  }
+
+  /** Throws if anything follows the first message. */
+  #collectOnlyMessage(chunk: Buffer, maxBytes: number): void {
+    for (const message of this.#split(chunk, maxBytes)) {
+      if (this.#onlyMessage !== null) throw notOneRequestError();
+      this.#onlyMessage = message;
+    }
+    if (this.#onlyMessage !== null && this.#bytes > 0) throw notOneRequestError();
   }
 
   *#split(chunk: Buffer, maxBytes: number): Iterable<Buffer> {
