@@ -137,6 +137,35 @@ const anyKey: fc.Arbitrary<LineEditorInputEvent> = fc.oneof(
   fc.record({ type: fc.constant('key' as const), name: fc.constantFrom(...names) }),
 );
 
+/** The letters on each side of the cursor. */
+interface Model {
+  readonly left: string;
+  readonly right: string;
+}
+
+function typeInModel(key: string, { left, right }: Model): Model {
+  switch (key) {
+    case '<left>':
+      return { left: left.slice(0, -1), right: left.slice(-1) + right };
+    case '<right>':
+      return { left: left + right.slice(0, 1), right: right.slice(1) };
+    case '<home>':
+      return { left: '', right: left + right };
+    case '<end>':
+      return { left: left + right, right: '' };
+    case '<backspace>':
+      return { left: left.slice(0, -1), right };
+    case '<delete>':
+      return { left, right: right.slice(1) };
+    case '<ctrl-k>':
+      return { left, right: '' };
+    case '<ctrl-u>':
+      return { left: '', right };
+    default:
+      return { left: left + key, right };
+  }
+}
+
 describe('editLine, for any keys', () => {
   it('keeps the cursor inside the text and never inside a character', () => {
     fc.assert(
@@ -166,23 +195,12 @@ describe('editLine, for any keys', () => {
     fc.assert(
       fc.property(letters, (script) => {
         let state = EMPTY_LINE_EDITOR_STATE;
-        const model: { text: string[]; at: number } = { text: [], at: 0 };
+        let model: Model = { left: '', right: '' };
         for (const part of script) {
           state = type(part, state);
-          if (part === '<left>') model.at = Math.max(0, model.at - 1);
-          else if (part === '<right>') model.at = Math.min(model.text.length, model.at + 1);
-          else if (part === '<home>') model.at = 0;
-          else if (part === '<end>') model.at = model.text.length;
-          else if (part === '<backspace>') {
-            if (model.at > 0) model.text.splice(--model.at, 1);
-          } else if (part === '<delete>') model.text.splice(model.at, 1);
-          else if (part === '<ctrl-k>') model.text.splice(model.at);
-          else if (part === '<ctrl-u>') {
-            model.text.splice(0, model.at);
-            model.at = 0;
-          } else model.text.splice(model.at++, 0, part);
-          expect(state.text).toBe(model.text.join(''));
-          expect(state.cursor).toBe(model.at);
+          model = typeInModel(part, model);
+          expect(state.text).toBe(model.left + model.right);
+          expect(state.cursor).toBe(model.left.length);
         }
       }),
     );

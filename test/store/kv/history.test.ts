@@ -112,6 +112,36 @@ const kindOf = (run: () => unknown): unknown => {
   }
 };
 
+interface Version {
+  readonly since: number;
+  readonly kv: KeyValue<unknown> | null;
+}
+
+/** The versions after `compactedBelow`, and the one that the key had at that revision, if it existed. */
+function retainedVersions(model: StoreModel, key: string, compactedBelow: number): readonly Version[] {
+  const all = model.versionsOf(key);
+  const oldest = all.findIndex(({ since }) => since <= compactedBelow);
+  return oldest < 0 ? all : all.slice(0, all[oldest]?.kv === null ? oldest : oldest + 1);
+}
+
+/** Reads all pages of a key's history, and checks each page. */
+function readVersions(machine: KvMachine, key: string, limit: number, expectedCount: number): readonly Version[] {
+  const { compactedBelow, newest } = machine.history;
+  const listed: Version[] = [];
+  let page: ReturnType<typeof machine.keyHistory>;
+  do {
+    page = machine.keyHistory({ key, limit, before: (listed.at(-1)?.since as Revision | undefined) ?? null });
+    expect([page.compactedBelow, page.revision]).toEqual([compactedBelow, newest]);
+    expect(page.versions.length).toBeLessThanOrEqual(limit === 0 ? expectedCount : limit);
+    for (const version of page.versions) {
+      listed.push({ since: version.revision, kv: version.type === 'put' ? version.kv : null });
+      expect(version.origin === null).toBe(version.revision <= compactedBelow);
+      if (version.origin !== null) expect(version.origin.time).toBe(version.origin.index * 10);
+    }
+  } while (page.more);
+  return listed;
+}
+
 describe('the history of the store', () => {
   it('matches the log at every retained revision', () => {
     fc.assert(
@@ -130,24 +160,9 @@ describe('the history of the store', () => {
   it('lists the versions and deletions of each key, back to the oldest retained revision', () => {
     fc.assert(
       fc.property(logs(), fc.nat({ max: 4 }), ({ machine, model }, limit) => {
-        const { compactedBelow, newest } = machine.history;
         for (const key of KEYS) {
-          const all = model.versionsOf(key);
-          const oldest = all.findIndex(({ since }) => since <= compactedBelow);
-          const known = oldest < 0 ? all : all.slice(0, all[oldest]?.kv === null ? oldest : oldest + 1);
-          const listed: { since: number; kv: KeyValue<unknown> | null }[] = [];
-          let page: ReturnType<typeof machine.keyHistory>;
-          do {
-            page = machine.keyHistory({ key, limit, before: (listed.at(-1)?.since as Revision | undefined) ?? null });
-            expect([page.compactedBelow, page.revision]).toEqual([compactedBelow, newest]);
-            expect(page.versions.length).toBeLessThanOrEqual(limit === 0 ? known.length : limit);
-            for (const version of page.versions) {
-              listed.push({ since: version.revision, kv: version.type === 'put' ? version.kv : null });
-              expect(version.origin === null).toBe(version.revision <= compactedBelow);
-              if (version.origin !== null) expect(version.origin.time).toBe(version.origin.index * 10);
-            }
-          } while (page.more);
-          expect(listed).toEqual(known);
+          const known = retainedVersions(model, key, machine.history.compactedBelow);
+          expect(readVersions(machine, key, limit, known.length)).toEqual(known);
         }
       }),
       { numRuns: 300 },

@@ -139,6 +139,16 @@ const pairs = fc
     return pair;
   });
 
+function unitsOfVersion(version: KeyValue<unknown> | null): number {
+  if (version === null) return 0;
+  const value = String(version.value);
+  return version.key.length + (value.isWellFormed() ? value : textToBytes(value)).length;
+}
+
+function unitsOfChange(change: KeyChange): number {
+  return unitsOfVersion(change.previous) + (change.type === 'put' ? unitsOfVersion(change.kv) : 0);
+}
+
 describe('a store with transactions, leases and values of any bytes', () => {
   it('is what the rules of etcd say, now and at every revision that is kept', () => {
     fc.assert(
@@ -173,14 +183,7 @@ describe('a store with transactions, leases and values of any bytes', () => {
           expect(history.changesOf(at)).toEqual(made.get(at));
           expect(history.countOf(at)).toBe(made.get(at)?.length);
           changes += history.countOf(at);
-          for (const { kv, previous } of history.changesOf(at).map((change) => ({ kv: null, ...change }))) {
-            for (const version of [kv, previous])
-              units +=
-                version === null
-                  ? 0
-                  : version.key.length +
-                    (String(version.value).isWellFormed() ? String(version.value) : textToBytes(String(version.value))).length;
-          }
+          for (const change of history.changesOf(at)) units += unitsOfChange(change);
         }
         expect(history.changesOf(history.compactedBelow)).toEqual([]);
         const isOneRevision = history.newest - history.compactedBelow === 1;

@@ -31,31 +31,44 @@ function sorted(state: ReadonlyMap<string, StoredKeyValue>): StoredKeyValue[] {
   return [...state.values()].toSorted((a, b) => byBytes(a.key, b.key));
 }
 
+/** The store beside a plain map, which is copied for each pin. */
+class Pair {
+  readonly versions = new VersionedKeyStore();
+  readonly state = new Map<string, StoredKeyValue>();
+  readonly pins: { readonly pin: RevisionPin; readonly state: ReadonlyMap<string, StoredKeyValue> }[] = [];
+  #revision = 0;
+
+  apply(step: Step): void {
+    const { versions, state, pins } = this;
+    switch (step.type) {
+      case 'pin':
+        pins.push({ pin: versions.pin(asRevision(this.#revision)), state: new Map(state) });
+        return;
+      case 'unpin': {
+        const [gone] = pins.splice(step.which % pins.length, 1);
+        if (gone !== undefined) versions.unpin(gone.pin);
+        return;
+      }
+      case 'put':
+        this.#revision += 1;
+        state.set(step.key, versions.put(step.key, `v${this.#revision}`, asRevision(this.#revision)).kv);
+        return;
+      case 'delete':
+        if (versions.delete(step.key, asRevision(this.#revision + 1)) === null) return;
+        this.#revision += 1;
+        state.delete(step.key);
+    }
+  }
+}
+
 describe('versions', () => {
   it('show each pin the state it pinned, whatever is written later', () => {
     fc.assert(
       fc.property(steps, (todo) => {
-        const versions = new VersionedKeyStore();
-        let state = new Map<string, StoredKeyValue>();
-        let pins: { pin: RevisionPin; state: ReadonlyMap<string, StoredKeyValue> }[] = [];
-        let now = 0;
+        const pair = new Pair();
+        const { versions, state, pins } = pair;
         for (const step of todo) {
-          if (step.type === 'pin') pins.push({ pin: versions.pin(asRevision(now)), state: new Map(state) });
-          if (step.type === 'unpin') {
-            const gone = pins[step.which % pins.length];
-            if (gone !== undefined) versions.unpin(gone.pin);
-            pins = pins.filter((each) => each !== gone);
-          }
-          if (step.type === 'put') {
-            now += 1;
-            const { kv } = versions.put(step.key, `v${now}`, asRevision(now));
-            state = new Map(state).set(step.key, kv);
-          }
-          if (step.type === 'delete' && versions.delete(step.key, asRevision(now + 1)) !== null) {
-            now += 1;
-            state = new Map(state);
-            state.delete(step.key);
-          }
+          pair.apply(step);
           if (pins.length === 0) expect(versions.pastVersions).toBe(0);
         }
         for (const { pin, state: pinned } of pins) {

@@ -240,24 +240,33 @@ describe('whatever happens, a lease', () => {
           const { ttlMs = 0 } = leader.leases.get(id) ?? {};
           if (leader.keeper.remainingMs(id) !== null) promised.set(id, leader.now + ttlMs);
         };
+        const leaseHeldBy = (holder: number): number => leaseOf.get(holder) ?? 0;
         leader.onRevoke = (id) => expect(leader.now).toBeGreaterThanOrEqual(promised.get(id) ?? 0);
         for (const each of steps) {
-          const mine = 'client' in each ? (leaseOf.get(each.client) ?? 0) : 0;
-          if (each.do === 'run') leader.run(each.ms);
-          else if (each.do === 'answer') leader.answerAll(each.hasEnded);
-          else if (each.do === 'revoke') leader.leases.delete(mine);
-          else if (each.do === 'keep') {
-            leader.keepAlive(mine);
-            promise(mine);
-          } else if (each.do === 'lead') {
-            leader.lead();
-            leader.revocations = [];
-            for (const id of leader.leases.keys()) promise(id);
-          } else {
-            newest += 1;
-            leaseOf.set(each.client, newest);
-            leader.grant(newest, each.ttlMs);
-            promise(newest);
+          switch (each.do) {
+            case 'run':
+              leader.run(each.ms);
+              break;
+            case 'answer':
+              leader.answerAll(each.hasEnded);
+              break;
+            case 'revoke':
+              leader.leases.delete(leaseHeldBy(each.client));
+              break;
+            case 'keep':
+              leader.keepAlive(leaseHeldBy(each.client));
+              promise(leaseHeldBy(each.client));
+              break;
+            case 'lead':
+              leader.lead();
+              leader.revocations = [];
+              for (const id of leader.leases.keys()) promise(id);
+              break;
+            case 'grant':
+              newest += 1;
+              leaseOf.set(each.client, newest);
+              leader.grant(newest, each.ttlMs);
+              promise(newest);
           }
         }
         for (let i = 0; i < 4; i += 1) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
-import { createSeededRandom } from '../../../src/base/random.ts';
+import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommandReply, TransactionalCommand } from '../../../src/store/kv/commands.ts';
 import type { LeaseKeepAliveOutcome } from '../../../src/store/replica/lease-keeper.ts';
@@ -137,6 +137,23 @@ class LeaseHolder {
   }
 }
 
+/** Sometimes begins or ends a fault. */
+function injectFault(world: SimReplicas, id: NodeId, random: RandomSource): void {
+  const fault = random.next();
+  if (fault < 0.02) world.isolate(id);
+  else if (fault < 0.06) world.heal();
+  else if (fault < 0.08 && world.member(id).replica !== null) world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
+  else if (fault < 0.12) for (const member of world.members) member.start();
+}
+
+/** No lease on which its holder relies may have expired. Returns the number of these leases. */
+function checkReliedLeases({ now }: SimReplicas, all: readonly LeaseHolder[]): number {
+  const relying = all.filter(({ reliesUntil }) => reliesUntil > now);
+  for (const { hasEnded, lease, reliesUntil } of relying)
+    expect(hasEnded, `lease ${lease} at ${now}, relied on until ${reliesUntil}`).toBe(false);
+  return relying.length;
+}
+
 describe('whatever happens to the members', () => {
   it.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
     'no lease ends while its holder relies on it, and all end at last (seed %i)',
@@ -146,20 +163,12 @@ describe('whatever happens to the members', () => {
       const holders = [await leaseWithKey(world), await leaseWithKey(world)].map((lease) => new LeaseHolder(world, lease));
       let relied = 0;
       for (let step = 0; step < 300; step += 1) {
-        const { id, replica } = world.members[random.integer(0, 2)] ?? { id: await world.elect(), replica: null };
-        const fault = random.next();
-        if (fault < 0.02) world.isolate(id);
-        else if (fault < 0.06) world.heal();
-        else if (fault < 0.08 && replica !== null) world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
-        else if (fault < 0.12) for (const member of world.members) member.start();
+        const id = world.members[random.integer(0, 2)]?.id ?? (await world.elect());
+        injectFault(world, id, random);
         for (const holder of holders) if (step < 200 && random.next() < 0.7) holder.keepAlive();
         for (let ms = 0; ms < 100; ms += 10) {
           await world.run(10);
-          for (const holder of holders) {
-            if (holder.reliesUntil <= world.now) continue;
-            relied += 1;
-            expect(holder.hasEnded, `lease ${holder.lease} at ${world.now}, relied on until ${holder.reliesUntil}`).toBe(false);
-          }
+          relied += checkReliedLeases(world, holders);
         }
       }
       expect(relied).toBeGreaterThan(100);

@@ -113,6 +113,18 @@ describe('damage on a disk that was never used', () => {
   });
 });
 
+function harmUntilDamaged({ disk }: Image, random: RandomSource): CrashableMemoryDisk {
+  const harmed = disk.copy();
+  while (openAmongOthers(harmed.copy()).recovered?.damage == null) harm(harmed, random);
+  return harmed;
+}
+
+/** Null if a start on `disk` begins a correct repair. */
+function objectionToNextStart({ world }: Image, disk: CrashableMemoryDisk): string | null {
+  const opening = openAmongOthers(disk);
+  return opening.recovered === null ? refusedAs(opening) : world.objectionToRepair(opening.recovered);
+}
+
 describe('a crash while a log is mended', () => {
   it('at any step leaves a log that begins its repair at the next start, with nothing made up', () => {
     const failures: string[] = [];
@@ -121,8 +133,7 @@ describe('a crash while a log is mended', () => {
     for (let seed = 1; seed <= seeds; seed += 1) {
       const original = image(seed, 14);
       const random = createSeededRandom(seed);
-      const harmed = original.disk.copy();
-      while (openAmongOthers(harmed.copy()).recovered?.damage == null) harm(harmed, random);
+      const harmed = harmUntilDamaged(original, random);
       const whole = harmed.copy();
       openAmongOthers(whole);
       for (let step = 0; step <= whole.steps; step += 1) {
@@ -131,8 +142,7 @@ describe('a crash while a log is mended', () => {
           disk.crashAt = step;
           openAmongOthers(disk);
           const next = power ? disk.afterPowerLoss(random) : disk.afterProcessCrash(random);
-          const opening = openAmongOthers(next);
-          const wrong = opening.recovered === null ? refusedAs(opening) : original.world.objectionToRepair(opening.recovered);
+          const wrong = objectionToNextStart(original, next);
           if (wrong !== null) failures.push(`seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${wrong}`);
           cases += 1;
         }

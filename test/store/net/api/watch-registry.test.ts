@@ -165,17 +165,24 @@ describe('a watch', () => {
           connection.close();
         };
         for (const each of steps) {
-          if (each.type === 'write') world.apply(each.command);
-          if (each.type === 'turn') world.turn();
-          if (each.type === 'tick') vi.advanceTimersByTime(60);
-          if (each.type === 'buffer') {
-            connection.bufferedBytes = each.full ? 2 ** 21 : 0;
-            connection.takes = each.takes;
-          }
-          if (each.type === 'resume') {
-            collect();
-            connection = new Connection();
-            id = open();
+          switch (each.type) {
+            case 'write':
+              world.apply(each.command);
+              break;
+            case 'turn':
+              world.turn();
+              break;
+            case 'tick':
+              vi.advanceTimersByTime(60);
+              break;
+            case 'buffer':
+              connection.bufferedBytes = each.full ? 2 ** 21 : 0;
+              connection.takes = each.takes;
+              break;
+            case 'resume':
+              collect();
+              connection = new Connection();
+              id = open();
           }
         }
         connection.bufferedBytes = 0;

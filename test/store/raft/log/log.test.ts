@@ -211,6 +211,32 @@ describe('a log that begins packed', () => {
   });
 });
 
+type LogStep =
+  | { readonly append: number; readonly data: string }
+  | { readonly pack: number; readonly loose: number }
+  | { readonly truncate: number }
+  | { readonly compact: number }
+  | { readonly restore: number };
+
+/** Both logs take the step, except that `plain` is never packed. */
+function applyToBoth(step: LogStep, packed: RaftLog, plain: RaftLog): void {
+  const { last, offset } = plain;
+  if ('append' in step) {
+    const at = { index: asLogIndex(last.index + 1), term: asTerm(last.term + step.append), time: asWallClockTime(last.index) };
+    for (const log of [packed, plain]) log.append({ ...at, kind: 'command', data: step.data });
+  } else if ('pack' in step) {
+    packed.pack(asLogIndex(Math.min(last.index, step.pack)), step.loose);
+  } else if ('truncate' in step) {
+    const place = asLogIndex(offset.index + 1 + step.truncate);
+    expect(packed.truncate(place)).toEqual(plain.truncate(place));
+  } else if ('compact' in step) {
+    for (const log of [packed, plain]) log.compact(asLogIndex(offset.index + step.compact));
+  } else {
+    for (const log of [packed, plain])
+      log.restore({ index: asLogIndex(last.index + step.restore), term: last.term }, asWallClockTime(9));
+  }
+}
+
 describe('a log that is packed on the way', () => {
   it('answers like one that is not', () => {
     const steps = fc.oneof(
@@ -224,25 +250,8 @@ describe('a log that is packed on the way', () => {
       fc.property(fc.array(steps, { maxLength: 80 }), fc.nat(40), fc.nat(12), fc.nat(60), (all, from, count, bytes) => {
         const [packed, plain] = [new RaftLog([]), new RaftLog([])];
         for (const step of all) {
-          const { last, offset } = plain;
-          if ('append' in step) {
-            const at = {
-              index: asLogIndex(last.index + 1),
-              term: asTerm(last.term + step.append),
-              time: asWallClockTime(last.index),
-            };
-            for (const log of [packed, plain]) log.append({ ...at, kind: 'command', data: step.data });
-          } else if ('pack' in step) {
-            packed.pack(asLogIndex(Math.min(last.index, step.pack)), step.loose);
-          } else if ('truncate' in step) {
-            const place = asLogIndex(offset.index + 1 + step.truncate);
-            expect(packed.truncate(place)).toEqual(plain.truncate(place));
-          } else if ('compact' in step) {
-            for (const log of [packed, plain]) log.compact(asLogIndex(offset.index + step.compact));
-          } else {
-            for (const log of [packed, plain])
-              log.restore({ index: asLogIndex(last.index + step.restore), term: last.term }, asWallClockTime(9));
-          }
+          const { offset } = plain;
+          applyToBoth(step, packed, plain);
           const seen = (log: RaftLog): unknown => [
             [log.offset, log.last, log.lastIndex, log.lastTime, log.bytesAfter(asLogIndex(from))],
             log.slice(asLogIndex(from), count),

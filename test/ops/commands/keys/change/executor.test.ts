@@ -21,6 +21,16 @@ interface Change {
   readonly oldNames: ReadonlyMap<string, string>;
 }
 
+/** A command, and what it should do. */
+interface Plan {
+  readonly line: string;
+  readonly isRename: boolean;
+  readonly keyCount: number;
+  readonly writesPerKey: number;
+  readonly intended: Keys;
+  readonly oldName: (key: string) => string;
+}
+
 const isSame = (a: Version | undefined, b: Version | undefined): boolean => a?.value === b?.value && a?.lease === b?.lease;
 const numberIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1]?.replaceAll(',', '') ?? 0);
 const adviceIn = ({ text }: Typed, start: string): string | undefined =>
@@ -37,8 +47,24 @@ function expectCount({ text, writes }: Typed, writesPerKey: number): void {
   else expect(shown * writesPerKey).toBe(writes.size);
 }
 
+function expectTrueReasons(world: World, { writes, oldNames }: Change, reasons: ReadonlyMap<string, KeptKey['reason']>): void {
+  for (const [key, { before, after }] of writes) {
+    const [now, oldName] = [world.keys.get(key), oldNames.get(key) ?? ''];
+    if (isSame(now, before) || world.touched.has(key) || world.touched.has(oldName)) continue;
+    const holds = {
+      written: now !== undefined && now !== after,
+      deleted: now === undefined && after !== undefined,
+      'lease-expired': before?.lease !== undefined && !world.leases.includes(before.lease),
+      'only-copy': reasons.has(oldName),
+      compacted: false,
+    };
+    expect(holds[reasons.get(key) ?? 'compacted'], `${key} stays: ${reasons.get(key)}`).toBe(true);
+  }
+}
+
 /** Types a revert and its advice. Each key of the change must return, or stay for the reason that was shown. */
-async function takeBack(world: World, first: string, { writes, oldNames, startedAt }: Change, hasFaults: boolean): Promise<void> {
+async function takeBack(world: World, first: string, change: Change, hasFaults: boolean): Promise<void> {
+  const { writes, oldNames, startedAt } = change;
   const isInHistory = world.changeCount - startedAt <= HISTORY;
   const reasons = new Map<string, KeptKey['reason']>();
   const intended = new Map(world.keys);
@@ -56,18 +82,7 @@ async function takeBack(world: World, first: string, { writes, oldNames, started
     if (isLost) expect(first === 'revert' ? isInHistory : world.changeCount - startedAt <= HISTORY).toBe(false);
     line = adviceIn(typed, 'To finish');
   }
-  for (const [key, { before, after }] of writes) {
-    const [now, oldName] = [world.keys.get(key), oldNames.get(key) ?? ''];
-    if (isSame(now, before) || world.touched.has(key) || world.touched.has(oldName) || isLost) continue;
-    const holds = {
-      written: now !== undefined && now !== after,
-      deleted: now === undefined && after !== undefined,
-      'lease-expired': before?.lease !== undefined && !world.leases.includes(before.lease),
-      'only-copy': reasons.has(oldName),
-      compacted: false,
-    };
-    expect(holds[reasons.get(key) ?? 'compacted'], `${key} stays: ${reasons.get(key)}`).toBe(true);
-  }
+  if (!isLost) expectTrueReasons(world, change, reasons);
   for (const [key, oldName] of oldNames) {
     if (reasons.has(oldName) && !world.touched.has(key) && !world.touched.has(oldName))
       expect(world.keys.get(key)).toBe(intended.get(key));
@@ -75,7 +90,8 @@ async function takeBack(world: World, first: string, { writes, oldNames, started
   expectKeys(world, intended, (key) => writes.has(key) || world.touched.has(key));
 }
 
-async function changeKeys(world: World, random: RandomSource, changes: Map<number, Change>): Promise<void> {
+/** Chooses a command, and creates keys for it if there are none. Null if the store is too large for a copy. */
+async function planChange(world: World, random: RandomSource): Promise<Plan | null> {
   const [verb, from] = [pick(random, ['del', 'copy', 'rename', 'rename']), pick(random, PREFIXES)];
   const [to, dropsLeases] = [
     pick(
@@ -86,7 +102,7 @@ async function changeKeys(world: World, random: RandomSource, changes: Map<numbe
   ];
   const listSources = () => [...world.keys].filter(([key]) => key.startsWith(from));
   if (listSources().length === 0) await world.fill(from, pick(random, [1, 5, 70, 140]));
-  if (verb === 'copy' && world.keys.size > HISTORY) return;
+  if (verb === 'copy' && world.keys.size > HISTORY) return null;
   const [intended, sources] = [new Map(world.keys), listSources()];
   const [newName, oldName] = [(key: string) => to + key.slice(from.length), (key: string) => from + key.slice(to.length)];
   for (const [key, { value, lease }] of sources) {
@@ -94,26 +110,45 @@ async function changeKeys(world: World, random: RandomSource, changes: Map<numbe
     if (verb !== 'del') intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
   }
   const flags = `--prefix --in-batches${dropsLeases ? ' --no-lease' : ''}${random.next() < 0.5 ? ' --overwrite' : ''}`;
-  const first = verb === 'del' ? `del --prefix ${from}` : `${verb} ${from} ${to} ${flags}`;
-  const writesPerKey = verb === 'rename' ? 2 : 1;
+  const line = verb === 'del' ? `del --prefix ${from}` : `${verb} ${from} ${to} ${flags}`;
+  const isRename = verb === 'rename';
+  return { line, isRename, keyCount: sources.length, writesPerKey: isRename ? 2 : 1, intended, oldName };
+}
+
+function changeOf({ isRename, oldName }: Plan, { writes }: Typed, startedAt: number): Change {
+  const moved = isRename ? [...writes].filter(([, { after }]) => after) : [];
+  return { writes, startedAt, oldNames: new Map(moved.map(([key]) => [key, oldName(key)])) };
+}
+
+function expectTruePreview({ keyCount, writesPerKey }: Plan, { preview, writes }: Typed): void {
+  if (preview !== '') expect(numberIn(preview, /^(?:deletes|copies|renames) ([\d,]+)/m)).toBe(keyCount);
+  if (writes.size > 0) expect(preview.includes('cannot be undone')).toBe(keyCount * writesPerKey > HISTORY);
+}
+
+function expectTrueResult({ writesPerKey }: Plan, line: string, typed: Typed): void {
+  const writes = [...typed.writes.values()];
+  expectCount(typed, writesPerKey);
+  if (typed.result.exit === 0)
+    expect(numberIn(typed.text, /^(\d+) \w+ will expire/m)).toBe(writes.filter(({ after }) => after?.lease).length);
+  if (!line.includes('--overwrite')) expect(writes.filter(({ before, after }) => before && after)).toEqual([]);
+}
+
+/** Types a random command, and often its advice on how to finish it or to take it back. */
+async function changeKeys(world: World, random: RandomSource, changes: Map<number, Change>): Promise<void> {
+  const plan = await planChange(world, random);
+  if (plan === null) return;
   world.touched.clear();
-  for (let [line, attempt] = [first, 0]; ; attempt += 1) {
+  for (let [line, isFirst] = [plan.line, true]; ; isFirst = false) {
     const [startedAt, journal] = [world.changeCount, world.journal];
-    const typed = await world.type(line, attempt === 0);
-    const { writes, preview, result, text } = typed;
-    const moved = verb === 'rename' ? [...writes].filter(([, { after }]) => after) : [];
-    const change = { writes, startedAt, oldNames: new Map(moved.map(([key]) => [key, oldName(key)])) };
+    const typed = await world.type(line, isFirst);
+    const { writes } = typed;
+    const change = changeOf(plan, typed, startedAt);
     if (world.journal !== journal) changes.set(world.journal.at(-1)?.id ?? 0, change);
-    expectCount(typed, writesPerKey);
-    if (attempt === 0 && preview !== '') expect(numberIn(preview, /^(?:deletes|copies|renames) ([\d,]+)/m)).toBe(sources.length);
-    if (attempt === 0 && writes.size > 0)
-      expect(preview.includes('cannot be undone')).toBe(sources.length * writesPerKey > HISTORY);
-    if (result.exit === 0)
-      expect(numberIn(text, /^(\d+) \w+ will expire/m)).toBe([...writes.values()].filter(({ after }) => after?.lease).length);
-    if (!line.includes('--overwrite')) expect([...writes.values()].filter(({ before, after }) => before && after)).toEqual([]);
+    if (isFirst) expectTruePreview(plan, typed);
+    expectTrueResult(plan, line, typed);
     const [finish, revert] = [adviceIn(typed, 'To finish'), adviceIn(typed, 'To take it back')];
-    if (finish === undefined && (attempt > 0 || writes.size > 0))
-      expectKeys(world, intended, (key) => world.touched.has(key) || world.touched.has(oldName(key)));
+    const isComplete = finish === undefined && (!isFirst || writes.size > 0);
+    if (isComplete) expectKeys(world, plan.intended, (key) => world.touched.has(key) || world.touched.has(plan.oldName(key)));
     if (revert !== undefined) expect(world.changeCount - startedAt - world.touched.size).toBeLessThanOrEqual(HISTORY);
     if (revert !== undefined && random.next() < 0.3) {
       if (random.next() < 0.5) await world.interfere([...writes.keys()]);
