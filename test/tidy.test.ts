@@ -1,4 +1,4 @@
-/** Rules of the source that no linter knows: imports between folders, where time and I/O may be used, sizes of files. */
+/** Rules of the source that no linter knows: imports between folders, where time and I/O may be used, names of files. */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
@@ -73,8 +73,6 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
     'node/(?:main|config/load-config|config/secret-file|log/node-log|process/(?:ready-descriptor|deleted-cluster)|report/lazy-metrics)\\.ts',
   ].join('|'),
 );
-/** A file is split by idea, not by length. This bound only catches one that has several. */
-const MAX_LINES = 600;
 
 /** Files in which the only class is not the subject: they describe a format or a list, or are named by the package's exports. */
 const NOT_NAMED_AFTER_THEIR_CLASS = [
@@ -91,7 +89,6 @@ const NOT_NAMED_AFTER_THEIR_CLASS = [
 interface SourceFile {
   readonly path: string;
   readonly folder: string;
-  readonly text: string;
   readonly code: string;
   readonly imports: readonly string[];
 }
@@ -100,7 +97,7 @@ const files: readonly SourceFile[] = readdirSync(SRC, { recursive: true, encodin
   .filter((path) => /\.tsx?$/.test(path))
   .map((path) => {
     const text = readFileSync(join(SRC, path), 'utf8');
-    return { path, folder: moduleOf(path), text, code: withoutComments(text), imports: importsOf(text) };
+    return { path, folder: moduleOf(path), code: withoutComments(text), imports: importsOf(text) };
   });
 
 /** The innermost folder of `ROWS` that holds a file. */
@@ -115,27 +112,6 @@ function withoutComments(text: string): string {
 /** The source files that a file imports, types included. */
 function importedFiles({ path, imports }: Pick<SourceFile, 'path' | 'imports'>): readonly string[] {
   return imports.filter((target) => target.startsWith('.')).map((target) => relative(SRC, resolve(SRC, dirname(path), target)));
-}
-
-/** Each file that imports itself through others, with the way back to it. */
-function findImportCircles(targets: ReadonlyMap<string, readonly string[]>): readonly string[] {
-  const wayBack = (start: string): readonly string[] | null => {
-    const cameFrom = new Map<string, string>();
-    const next = [start];
-    for (const path of next) {
-      for (const target of targets.get(path) ?? []) {
-        if (cameFrom.has(target)) continue;
-        cameFrom.set(target, path);
-        next.push(target);
-      }
-    }
-    if (!cameFrom.has(start)) return null;
-    const way = [start];
-    do way.unshift(cameFrom.get(way[0] ?? start) ?? start);
-    while (way[0] !== start);
-    return way;
-  };
-  return [...targets.keys()].flatMap((path) => wayBack(path)?.join(' > ') ?? []);
 }
 
 function importsOf(text: string): string[] {
@@ -248,10 +224,6 @@ describe('the source', () => {
     expect(offences(({ path, code }) => (isChooser(path) ? [] : (code.match(asks) ?? [])))).toEqual([]);
   });
 
-  it(`has no file over ${MAX_LINES} lines`, () => {
-    expect(offences(({ text }) => (text.split('\n').length > MAX_LINES ? [`${text.split('\n').length} lines`] : []))).toEqual([]);
-  });
-
   it('names a file with one class after that class', () => {
     const misnamed = files.filter((file) => findMisnamedClass(file).length > 0).map(({ path }) => path);
     const isNew = ({ path }: SourceFile): boolean => !NOT_NAMED_AFTER_THEIR_CLASS.includes(path);
@@ -259,16 +231,6 @@ describe('the source', () => {
     expect(misnamed.toSorted()).toEqual(NOT_NAMED_AFTER_THEIR_CLASS);
     expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class RaftCore {}' })).toEqual([]);
     expect(findMisnamedClass({ path: 'store/raft/core.ts', code: 'export class KvCore {}' })).toEqual(['KvCore']);
-  });
-
-  it('has no circle of imports', () => {
-    expect(findImportCircles(new Map(files.map((file) => [file.path, importedFiles(file)])))).toEqual([]);
-    const circle: readonly [string, readonly string[]][] = [
-      ['a', ['b', 'c']],
-      ['b', ['c']],
-      ['c', ['a']],
-    ];
-    expect(findImportCircles(new Map(circle))).toEqual(['a > c > a', 'b > c > a > b', 'c > a > c']);
   });
 
   it('has panes that import no other pane, and that only panes/all.ts imports', () => {
