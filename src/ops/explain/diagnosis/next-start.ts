@@ -1,6 +1,6 @@
 /** Adds the results of the nodes' own checks to the findings: as the evidence of one that they explain, or as a new one. */
 import type { StartProblem } from '../../../store/replica/status.ts';
-import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding, FindingKind } from '../finding.ts';
 import { describeCheck, onMachines, onPlatform } from './remedies.ts';
 import { isReporting } from './reports.ts';
@@ -16,62 +16,81 @@ const EXPLAINS: Readonly<Record<StartProblem['topic'], readonly FindingKind[]>> 
 const ABSENT: readonly FindingKind[] = ['node-down', 'unknown'];
 
 const isError = ({ level }: StartProblem): boolean => level === 'fatal' || level === 'error';
+const isNote = ({ level }: StartProblem): boolean => level === 'note';
+
+/** The problems of one node that belong to the same finding. */
+interface ProblemGroup {
+  readonly id: ObservedNode['id'];
+  readonly problems: readonly StartProblem[];
+  /** The known finding that they explain, if there is one. */
+  readonly explains: Finding | undefined;
+  /** The node runs, but would not work after a restart. */
+  readonly isRestartUnsafe: boolean;
+}
 
 export function addStartProblems(
   cluster: ClusterStatus,
   audit: ClusterAudit | undefined,
   known: readonly Finding[],
 ): readonly Finding[] {
-  const findings = [...known];
-  for (const node of cluster.nodes) {
-    const { id } = node;
-    const isRunning = isReporting(node);
-    const describe = ({ text }: StartProblem): string => `The check of ${id} found: ${text.replace(/\.$/, '')}.`;
-    const stepsFor = (problems: readonly StartProblem[]): Finding['remedy'] =>
-      [...new Set(problems.flatMap(({ level, remedy }) => (level === 'note' ? [] : (remedy ?? []))))].map((text) =>
-        onMachines(cluster, [id], text),
-      );
-    const placeOf = (problem: StartProblem): number => {
-      // The kind of a file system says nothing about why a node fails.
-      if (problem.topic === 'data' && !isError(problem)) return -1;
-      const kinds = [...EXPLAINS[problem.topic], ...(isRunning ? [] : ABSENT)];
-      return known.findIndex(({ kind, nodes }) => nodes.includes(id) && kinds.includes(kind));
-    };
-    for (const [at, problems] of Map.groupBy(audit?.checks?.get(id)?.problems ?? [], placeOf)) {
-      const finding = findings[at];
-      const verdict = describeVerdict(id, problems);
-      const isFailing = isRunning && problems.some(isError);
-      if (finding !== undefined) {
-        const unsaid = (problems.some(isError) ? problems.filter(({ level }) => level !== 'note') : problems).filter(
-          ({ text }) => !finding.evidence.includes(text),
-        );
-        findings[at] = {
-          ...finding,
-          severity: isFailing ? 'error' : finding.severity,
-          evidence: [
-            ...unsaid.map(describe),
-            ...finding.evidence,
-            ...(isFailing && finding.severity !== 'error' ? [verdict] : []),
-          ],
-          remedy: [...(ABSENT.includes(finding.kind) ? stepsFor(problems) : []), ...finding.remedy],
-        };
-        continue;
-      }
-      const evidence = problems.filter(({ level }) => level !== 'note').map(describe);
-      const confirm = isFailing ? [onPlatform(cluster, [id], `before you restart ${id}, ${describeCheck(cluster, id)}`)] : [];
-      if (evidence.length > 0)
-        findings.push({
-          kind: 'next-start',
-          severity: isFailing ? 'error' : 'warn',
-          nodes: [id],
-          text: verdict,
-          evidence,
-          remedy: [...stepsFor(problems), ...confirm],
-        });
-    }
-  }
-  return findings;
+  const groups = cluster.nodes.flatMap((node) => groupProblems(node, audit?.checks?.get(node.id)?.problems ?? [], known));
+  const explained = known.map((finding) =>
+    groups.filter(({ explains }) => explains === finding).reduce((sum, group) => addEvidence(cluster, sum, group), finding),
+  );
+  const unrelated = groups.filter(({ explains, problems }) => explains === undefined && !problems.every(isNote));
+  return [...explained, ...unrelated.map((group) => createFinding(cluster, group))];
 }
+
+function groupProblems(node: ObservedNode, all: readonly StartProblem[], known: readonly Finding[]): readonly ProblemGroup[] {
+  return [...Map.groupBy(all, (problem) => findExplained(node, problem, known))].map(([explains, problems]) => ({
+    id: node.id,
+    problems,
+    explains,
+    isRestartUnsafe: isReporting(node) && problems.some(isError),
+  }));
+}
+
+function findExplained(node: ObservedNode, problem: StartProblem, known: readonly Finding[]): Finding | undefined {
+  // The kind of a file system says nothing about why a node fails.
+  if (problem.topic === 'data' && !isError(problem)) return undefined;
+  const kinds = [...EXPLAINS[problem.topic], ...(isReporting(node) ? [] : ABSENT)];
+  return known.find(({ kind, nodes }) => nodes.includes(node.id) && kinds.includes(kind));
+}
+
+function addEvidence(cluster: ClusterStatus, finding: Finding, group: ProblemGroup): Finding {
+  const { id, isRestartUnsafe, problems } = group;
+  const relevant = problems.some(isError) ? withoutNotes(problems) : problems;
+  const unsaid = relevant.filter(({ text }) => !finding.evidence.includes(text));
+  const evidence = [...describeProblems(id, unsaid), ...finding.evidence];
+  const remedy = ABSENT.includes(finding.kind) ? [...listRepairs(cluster, group), ...finding.remedy] : finding.remedy;
+  const becomesError = isRestartUnsafe && finding.severity !== 'error';
+  if (!becomesError) return { ...finding, evidence, remedy };
+  return { ...finding, severity: 'error', evidence: [...evidence, describeVerdict(id, problems)], remedy };
+}
+
+function createFinding(cluster: ClusterStatus, group: ProblemGroup): Finding {
+  const { id, isRestartUnsafe, problems } = group;
+  const confirm = isRestartUnsafe ? [onPlatform(cluster, [id], `before you restart ${id}, ${describeCheck(cluster, id)}`)] : [];
+  return {
+    kind: 'next-start',
+    severity: isRestartUnsafe ? 'error' : 'warn',
+    nodes: [id],
+    text: describeVerdict(id, problems),
+    evidence: describeProblems(id, withoutNotes(problems)),
+    remedy: [...listRepairs(cluster, group), ...confirm],
+  };
+}
+
+const withoutNotes = (problems: readonly StartProblem[]): readonly StartProblem[] =>
+  problems.filter((problem) => !isNote(problem));
+
+function listRepairs(cluster: ClusterStatus, { id, problems }: ProblemGroup): Finding['remedy'] {
+  const texts = new Set(withoutNotes(problems).flatMap(({ remedy }) => remedy ?? []));
+  return [...texts].map((text) => onMachines(cluster, [id], text));
+}
+
+const describeProblems = (id: string, problems: readonly StartProblem[]): readonly string[] =>
+  problems.map(({ text }) => `The check of ${id} found: ${text.replace(/\.$/, '')}.`);
 
 function describeVerdict(id: string, problems: readonly StartProblem[]): string {
   if (problems.some(({ level }) => level === 'fatal')) return `The next start of ${id} would fail.`;

@@ -1,25 +1,22 @@
 /** Checks a node's data folder without writing to it: its owner, whose data it holds, its file system and its room. */
 
-import { constants, type Stats } from 'node:fs';
-import { access, lstat, readdir, readFile, stat, statfs } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { lstat, readFile, stat, statfs } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { MIN_INODES } from '../../replica/health.ts';
 import type { StartProblem } from '../../replica/status.ts';
-import { SMALL_FILES } from '../../storage/directory.ts';
 import { checkFormatMark, FORMAT_FILE } from '../../storage/format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import { StorageError } from '../../storage/storage-error.ts';
-import { parseLogSegmentNumber } from '../../storage/wal/segment.ts';
 import { findJsonDamage, IS_CUT_SHORT, IS_EMPTY } from '../config/file-damage.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 import { realFiles } from '../data/file-reader.ts';
 import { RECOVERY_JOURNAL } from '../data/open-disk.ts';
 import { measureSpace } from '../health/disk-space.ts';
 import { type RecoveryRecord, readRecoveryRecord, withRecoveredId } from '../recovery/record.ts';
+import { checkAccess } from './data-access.ts';
 import { checkIgnoredFiles } from './ignored-files.ts';
 
 /** Small files can still fail with a few blocks left. */
@@ -41,7 +38,6 @@ const problem = (level: StartProblem['level'], text: string, remedy: string): St
   text,
   remedy,
 });
-const statOf = (path: string): Promise<Stats | null> => stat(path).catch(() => null);
 
 /** The calls run one at a time, because the node's log needs the same few threads. */
 export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
@@ -59,68 +55,9 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
   ];
 }
 
-/** Reports only the first path of the worst kind, since one command fixes them all. */
-async function checkAccess(loaded: LoadedNodeConfig, existing: string): Promise<readonly StartProblem[]> {
-  const { dataDir } = loaded;
-  const [wal, snap] = [join(dataDir, 'wal'), join(dataDir, 'snap')];
-  const list = (dir: string): Promise<string[]> => readdir(dir).catch(() => []);
-  const segments = (await list(wal))
-    .filter((name) => parseLogSegmentNumber(name) !== null)
-    .sort()
-    .map((name) => join(wal, name));
-  const snapshots = (await list(snap)).map((name) => join(snap, name));
-  const { R_OK, W_OK, X_OK } = constants;
-  const folders = [existing, wal, snap];
-  const needs = [
-    ['fatal', existing === dataDir ? R_OK | X_OK : W_OK | X_OK, folders],
-    ['fatal', R_OK | W_OK, [...SMALL_FILES.map((name) => join(dataDir, name)), ...segments.slice(-1)]],
-    ['fatal', R_OK, [join(dataDir, FORMAT_FILE)]],
-    [segments.length === 0 ? 'fatal' : 'error', W_OK, folders],
-    ['error', R_OK, [...segments, ...snapshots]],
-  ] as const;
-  if ((await statOf(existing)) === null)
-    return [problem('fatal', `${existing} is a link that leads nowhere`, 'mount the volume, or correct the link')];
-  const otherUser = await findOtherUser(loaded);
-  for (const [level, mode, paths] of needs) {
-    for (const path of paths) {
-      const found = await statOf(path);
-      if (found === null) continue;
-      if (folders.includes(path) && !found.isDirectory())
-        return [problem('fatal', `${path} is not a folder`, 'replace it with a folder')];
-      const code = await access(path, mode).then(() => null, systemErrorCodeOf);
-      const owner = `it belongs to user ${found.uid} and has mode ${(found.mode & 0o777).toString(8)}`;
-      const user = otherUser ?? process.getuid?.();
-      const give = `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`;
-      if (code === 'EROFS') return [problem(level, `${path} is on a read-only file system`, 'make that file system writable')];
-      if (code === 'EACCES') return [problem(level, `user ${user} may not use ${path}: ${owner}`, give)];
-      // A running node deletes old files.
-      if (code != null && code !== 'ENOENT')
-        return [problem(level, `${path} cannot be used (${code})`, "check its attributes (lsattr) and the kernel's log")];
-      if (otherUser !== null && existing === dataDir && !mayAllow(found, otherUser, mode))
-        return [problem('error', `user ${user}, who owns the node's tokens, may not use ${path}: ${owner}`, give)];
-    }
-  }
-  return [];
-}
-
-/** The superuser passes every test of access. If the node's tokens belong to another user, the node runs as that one. */
-async function findOtherUser({ config, folder }: LoadedNodeConfig): Promise<number | null> {
-  if (process.getuid?.() !== 0 || folder === undefined) return null;
-  const token = resolve(folder, config.tokens.peer);
-  // On a read-only mount, the platform has chosen the owner.
-  return access(token, constants.W_OK).then(
-    async () => (await statOf(token))?.uid || null,
-    () => null,
-  );
-}
-
-/** The groups of that user are unknown, so the rights of the file's group count as granted. */
-const mayAllow = ({ mode, uid }: Stats, user: number, wanted: number): boolean =>
-  ((uid === user ? mode >> 6 : (mode >> 3) | mode) & wanted) === wanted;
-
 async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const { dataDir } = loaded;
-  if ((await statOf(join(dataDir, RECOVERY_JOURNAL))) !== null)
+  if ((await stat(join(dataDir, RECOVERY_JOURNAL)).catch(() => null)) !== null)
     return [problem('fatal', `raftkv-tui recover has not finished in ${dataDir}`, 'run the same command again')];
   let record: RecoveryRecord;
   try {
