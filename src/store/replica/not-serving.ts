@@ -1,4 +1,4 @@
-/** The reasons why a running member refuses all calls. The first one that applies counts. */
+/** Defines when a running member does not serve. Its calls, its health pages and the readers of its status all use this. */
 import type { ErrorKind } from '../../base/errors.ts';
 import { describeHalt, type Halt } from './halt.ts';
 import { describeStateDivergence, type StateDivergence } from './state-comparison.ts';
@@ -13,33 +13,36 @@ export interface MemberCondition {
   readonly isStopping: boolean;
 }
 
+interface Withdrawal {
+  readonly reason: 'halted' | 'diverged';
+  readonly detail: string;
+}
+
 export interface NotServing {
-  readonly reason: 'diverged' | 'halted' | 'suspended' | 'stopping';
+  readonly reason: Withdrawal['reason'] | 'stopping';
   /** What a call fails with. */
   readonly error: ErrorKind;
   readonly detail: string;
 }
 
-interface Row extends Omit<NotServing, 'detail'> {
-  /** Returns null if the reason does not apply. */
-  readonly describe: (member: MemberCondition) => string | null;
+/** A member's status has these fields. */
+interface Standing {
+  readonly id: string;
+  readonly halted?: Halt | null | undefined;
+  readonly divergence?: StateDivergence | null | undefined;
 }
 
-const REASONS: readonly Row[] = [
-  {
-    reason: 'diverged',
-    error: 'NOT_LEADER',
-    describe: ({ id, divergence }) => (divergence?.stopped === true ? describeStateDivergence(id, divergence) : null),
-  },
-  { reason: 'halted', error: 'NOT_LEADER', describe: ({ id, halt }) => halt && describeHalt(id, halt) },
-  { reason: 'suspended', error: 'NOT_LEADER', describe: ({ id, suspension }) => suspension && describeHalt(id, suspension) },
-  { reason: 'stopping', error: 'SHUTTING_DOWN', describe: ({ id, isStopping }) => (isStopping ? `${id} is stopping.` : null) },
-];
+/** Why a member has left its cluster although its process runs; null if it has not. */
+export function findWithdrawal({ id, halted = null, divergence }: Standing): Withdrawal | null {
+  const wrongData = divergence?.stopped === true ? describeStateDivergence(id, divergence) : null;
+  // The sentence of a halt may call the data intact, so that of a divergence replaces it.
+  if (halted !== null) return { reason: 'halted', detail: wrongData ?? describeHalt(id, halted) };
+  return wrongData === null ? null : { reason: 'diverged', detail: wrongData };
+}
 
-export function findNotServing(member: MemberCondition): NotServing | null {
-  for (const { reason, error, describe } of REASONS) {
-    const detail = describe(member);
-    if (detail !== null) return { reason, error, detail };
-  }
-  return null;
+/** Why a member refuses all calls; null if it accepts them. */
+export function findNotServing({ id, halt, suspension, divergence, isStopping }: MemberCondition): NotServing | null {
+  const withdrawal = findWithdrawal({ id, halted: halt ?? suspension, divergence });
+  if (withdrawal !== null) return { ...withdrawal, error: 'NOT_LEADER' };
+  return isStopping ? { reason: 'stopping', error: 'SHUTTING_DOWN', detail: `${id} is stopping.` } : null;
 }

@@ -1,21 +1,19 @@
 /** What a member reports about itself, and what follows from it. The types are generated from store/wire/status-schema.ts. */
 import type { MemberStatus, NodeEvent, PeerConnectionStatus } from './generated/status.ts';
+import { findWithdrawal } from './not-serving.ts';
 
 export type * from './generated/status.ts';
 
 export type NodeEventTopic = NodeEvent['topic'];
 
 /** Why a member whose process runs neither serves nor votes; null if it does both. */
-export function whyNotServing({ halted, divergence, repairing }: MemberStatus): 'halted' | 'diverged' | 'repairing' | null {
-  if (halted !== undefined) return 'halted';
-  if (divergence?.stopped === true) return 'diverged';
-  return repairing ? 'repairing' : null;
+export function whyNotServing(status: MemberStatus): 'halted' | 'diverged' | 'repairing' | null {
+  return findWithdrawal(status)?.reason ?? (status.repairing ? 'repairing' : null);
 }
 
 /** Whether a member is known to have left its cluster. One that repairs its log is on its way back. */
 export function hasWithdrawn(status: MemberStatus | null): boolean {
-  const reason = status && whyNotServing(status);
-  return reason !== null && reason !== 'repairing';
+  return status !== null && findWithdrawal(status) !== null;
 }
 
 /** Two missed pings and half a second for a busy machine. */

@@ -1,6 +1,6 @@
 /** The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and `/metrics`. */
 import { createJsonHttpPage, createTextHttpPage, type HttpPage, type HttpPageHandler } from '../../net/http-pages.ts';
-import { describeStateDivergence } from '../../replica/state-comparison.ts';
+import { findWithdrawal } from '../../replica/not-serving.ts';
 import type { MemberStatus } from '../../replica/status.ts';
 import type { NodeMetrics } from './metrics.ts';
 
@@ -16,10 +16,10 @@ export interface StatusPageOptions {
 
 /** Why the node cannot answer linearizable reads now; null when it can. */
 export function describeNodeUnreadiness(status: MemberStatus): string | null {
-  const { appliedIndex, commitIndex, divergence, halted, id, leader, repairing, waitsFor } = status;
+  const { appliedIndex, commitIndex, leader, repairing, waitsFor } = status;
   if (waitsFor !== undefined) return waitsFor;
-  if (divergence?.stopped === true) return describeStateDivergence(id, divergence);
-  if (halted !== undefined) return halted.detail;
+  const withdrawal = findWithdrawal(status);
+  if (withdrawal !== null) return withdrawal.detail;
   if (leader === null) return 'the node knows no leader';
   if (repairing) return 'the node is restoring lost log entries from the leader';
   const backlog = commitIndex - appliedIndex;
