@@ -1,22 +1,42 @@
 /**
- * Reads facts that are reported as sentences. Where a field stands beside the sentence, the pattern serves only older nodes and
- * recordings, so it must keep matching their texts. Errors of the system are recognized by the codes that they quote.
+ * Reads facts that a node reports both as a field and as a sentence. The patterns serve only older nodes and recordings, which
+ * lack the field, so they must keep matching the old texts.
  */
 
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import type { LoggedCommand, LogRow, MemberStatus } from '../../store/replica/status.ts';
+import type { RefusalKind } from '../../store/net/handshake-authenticator.ts';
+import type { LoggedCommand, LogRow, MemberStatus, PeerConnectionStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 
-/** Whether a peer rejected the handshake. */
-export const isRefusedFailure = (failure: string): boolean => failure.includes('HTTP 403');
-
-/** Whether the link reaches a process of the peer that has halted. */
-export function reachesHaltedPeer({ failure, peer }: MemberStatus['links'][number]): boolean {
-  return failure?.startsWith(`${peer} does not serve`) === true;
+function failureKindOf({ failure, failureKind, peer }: PeerConnectionStatus): PeerConnectionStatus['failureKind'] {
+  if (failure === undefined || failureKind !== undefined) return failureKind;
+  if (failure.startsWith(`${peer} does not serve`)) return 'halted';
+  return failure.includes('HTTP 403') ? 'refused' : 'other';
 }
 
-/** Drops the hint about TLS, which does not apply to an address that the cluster itself uses. */
-export const withoutTlsHint = (failure: string): string => failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
+/** Whether the peer has rejected the last handshake. */
+export const isHandshakeRefused = (link: PeerConnectionStatus): boolean => failureKindOf(link) === 'refused';
+
+/** Whether the link reaches a process of the peer that has halted. */
+export const reachesHaltedPeer = (link: PeerConnectionStatus): boolean => failureKindOf(link) === 'halted';
+
+const OLDER_REFUSALS = {
+  'other-cluster': /^a peer of another cluster$/,
+  'other-member': /meant for a different node/,
+  'lease-reads': /leaseReads/,
+  certificate: /^no certificate of that member/,
+  joining: /waits to join/,
+} as const satisfies Partial<Record<RefusalKind, RegExp>>;
+
+export type Refusal = Pick<PeerConnectionStatus, 'refusal' | 'refusalKind'>;
+
+export function hasRefusal({ refusal = '', refusalKind }: Refusal, kind: keyof typeof OLDER_REFUSALS): boolean {
+  return refusalKind === undefined ? OLDER_REFUSALS[kind].test(refusal) : refusalKind === kind;
+}
+
+/** Whether the connection has reached another member than the one that it was meant for. */
+export const reachesOtherMember = (link: PeerConnectionStatus): boolean =>
+  isHandshakeRefused(link) && hasRefusal(link, 'other-member');
 
 /** The nodes whose response a node with an empty disk waits for. */
 export function listAwaited({ awaitedPeers, waitsFor = '' }: MemberStatus): readonly string[] {
@@ -36,22 +56,6 @@ export function actionTypeOf({ action, text }: ClusterEvent): string | undefined
 }
 
 export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
-
-/** Whether a node has ended because its log is damaged beyond repair. */
-export const isDamageExit = (exitReason: string): boolean => exitReason.includes('--accept-data-loss');
-
-/** Whether the connection has reached another member than the one that it was meant for. */
-export function reachesOtherMember({ failure = '', refusal = '' }: MemberStatus['links'][number]): boolean {
-  return isRefusedFailure(failure) && refusal.includes('meant for a different node');
-}
-
-/** Whether a peer has refused the certificate of the node that connected to it. */
-export const isCertificateRefusal = (reason: string): boolean => reason.startsWith('no certificate of that member');
-
-export const isOtherClusterRefusal = (reason: string): boolean => reason === 'a peer of another cluster';
-
-/** Whether two nodes disagree about the voters only because one of them has not received the members from a leader yet. */
-export const isJoiningRefusal = (reason: string): boolean => reason.includes('waits to join');
 
 export interface LoggedCommands {
   /** The number of commands in the entry. `listed` may have only the first of a batch. */

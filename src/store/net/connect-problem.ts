@@ -44,6 +44,9 @@ export function describeConnectError(url: string, error: unknown): string {
   return words === undefined ? code || error.message : `${words} (${code})`;
 }
 
+/** Drops the hint of `describeConnectError` about TLS, which does not apply to an address that the cluster itself uses. */
+export const withoutTlsHint = (failure: string): string => failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
+
 const CAUSES = {
   'not-listening': /\bECONNREFUSED\b/,
   'no-such-host': /\b(?:ENOTFOUND|EAI_AGAIN)\b/,

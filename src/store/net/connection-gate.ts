@@ -14,6 +14,7 @@ import {
   type HandshakeRequest,
   PEER_HANDSHAKE_HEADERS,
   type PeerRoute,
+  REFUSAL_KIND_HEADER,
   SUCCESSOR_HEADER,
 } from './handshake-authenticator.ts';
 import { DISK_HEADERS } from './peers/disk-messages.ts';
@@ -90,7 +91,7 @@ export class ConnectionGate {
     // A refused copy does not speak for its member's voter list.
     if (refusal) {
       this.#noteRefusal(request, { ok: false, status: 403, hint: refusal.hint });
-      return { ok: false, status: 403, ...refusal };
+      return { ok: false, status: 403, hint: refusal.hint, headers: { ...refusal.headers, [REFUSAL_KIND_HEADER]: 'other' } };
     }
     if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     if (!verdict.ok) {
@@ -120,12 +121,13 @@ export class ConnectionGate {
   }
 
   /** Creates the HTTP headers for a refused handshake. A refused peer gets this node's voter list. */
-  #refusalHeaders({ status, reported }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
+  #refusalHeaders({ kind = 'other', status, reported }: HandshakeAuthResult & { ok: false }): Readonly<Record<string, string>> {
     if (status === 401) return { 'WWW-Authenticate': 'Bearer' };
     const { memberList } = this.#options;
-    return reported === undefined || memberList === undefined
-      ? {}
-      : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) };
+    return {
+      [REFUSAL_KIND_HEADER]: kind,
+      ...(reported && memberList && { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
+    };
   }
 
   /**

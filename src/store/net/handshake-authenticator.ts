@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import type { VoterList } from '../raft/member-list.ts';
-import { judgePeer } from '../raft/members/admission.ts';
+import { type AdmissionRefusal, judgePeer } from '../raft/members/admission.ts';
 import type { TokenLimits } from './access/token-limits.ts';
 import { CLIENT_NAME_HEADER, LIFE_HEADER, nameClient } from './clients/client-name.ts';
 import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-messages.ts';
@@ -60,6 +60,11 @@ export const FORWARDER_HEADER = 'x-raftkv-forwarder';
 /** In a peer's handshake and in its refusal: the restored or recovered cluster in which the sender runs. */
 export const SUCCESSOR_HEADER = 'x-raftkv-successor';
 
+/** Names the kind of a peer's refusal, so that no program has to read its sentence. Releases up to 0.6.0 do not send it. */
+export const REFUSAL_KIND_HEADER = 'x-raftkv-refusal';
+
+export type RefusalKind = AdmissionRefusal['kind'] | 'other-cluster' | 'other-member' | 'lease-reads' | 'certificate' | 'other';
+
 export interface PeerReportedMembers {
   readonly peer: NodeId;
   readonly list: VoterList | null;
@@ -77,6 +82,7 @@ export type HandshakeAuthResult =
       readonly ok: false;
       readonly status: number;
       readonly hint: string;
+      readonly kind?: RefusalKind;
       readonly reported?: PeerReportedMembers;
       /** The caller is an authenticated peer with another cluster id. */
       readonly isOtherCluster?: boolean;
@@ -209,12 +215,13 @@ export class HandshakeAuthenticator {
       return { ...refuse(403, 'the peer token is only for nodes; use the client or admin token'), isTokenCheck: true };
     const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId)
-      return { ...refuse(403, 'a peer of another cluster'), isOtherCluster: flaw === null };
-    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self) return refuse(403, 'the connection is meant for a different node');
+      return { ...refuse(403, 'a peer of another cluster'), kind: 'other-cluster', isOtherCluster: flaw === null };
+    if (headers[PEER_HANDSHAKE_HEADERS.target] !== self)
+      return { ...refuse(403, 'the connection is meant for a different node'), kind: 'other-member' };
     if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
-      return refuse(403, 'leaseReads must be the same at all members');
+      return { ...refuse(403, 'leaseReads must be the same at all members'), kind: 'lease-reads' };
     if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'invalid peer name');
-    if (flaw !== null) return refuse(403, `no certificate of that member: ${flaw}`);
+    if (flaw !== null) return { ...refuse(403, `no certificate of that member: ${flaw}`), kind: 'certificate' };
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
@@ -223,7 +230,7 @@ export class HandshakeAuthenticator {
       .filter((url) => url.startsWith(scheme) && URL.canParse(url));
     const own = { self, members, list: memberList?.() ?? null, decidesAlone: decidesAlone?.() ?? false };
     const refusal = judgePeer(own, { ...reported, hasAddress: urls.length > 0 });
-    if (refusal !== null) return { ...refuse(403, refusal), reported };
+    if (refusal !== null) return { ...refuse(403, refusal.hint), kind: refusal.kind, reported };
     const route = {
       urls,
       dialled: `${scheme}${headers.host}/`,

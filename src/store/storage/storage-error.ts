@@ -17,6 +17,9 @@ const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   foreign: 'Point the node at its own directory.',
 };
 
+/** Whether the message of an error names the flag that lets a node start with a damaged log. */
+export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
+
 interface StorageErrorParts {
   readonly kind: StorageErrorKind;
   readonly file: string;

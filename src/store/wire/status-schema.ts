@@ -118,8 +118,15 @@ const linkStatus = lazyValue(() =>
     movesTo: shortTextSchema.optional().describe("The peer's address in the log, if the open connection goes to another one."),
     isOutOfFiles: z.boolean().optional().describe('Only while the peer reports that it has no file descriptor left.'),
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
+    refusalKind: shortTextSchema
+      .optional()
+      .describe('Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older.'),
     silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
     failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
+    failureKind: z
+      .enum(['halted', 'refused', 'other'])
+      .optional()
+      .describe('`halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason.'),
     refusedCopy: refusedCopy()
       .optional()
       .describe("A second or older copy of the peer that was refused in the last seconds, and where the member's disk is."),

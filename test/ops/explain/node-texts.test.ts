@@ -1,17 +1,22 @@
 import { expect, it } from 'vitest';
-import { asLogIndex, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { toPublishedEvent } from '../../../src/ops/cluster/driver.ts';
 import {
   actionTypeOf,
+  hasRefusal,
+  isHandshakeRefused,
   listAwaited,
   listLoggedCommands,
+  reachesHaltedPeer,
   shortageKind,
-  withoutTlsHint,
 } from '../../../src/ops/explain/node-texts.ts';
 import { encodeBatch } from '../../../src/store/kv/batch-text.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
-import { describeConnectError } from '../../../src/store/net/connect-problem.ts';
+import { describeConnectError, withoutTlsHint } from '../../../src/store/net/connect-problem.ts';
+import { ConnectionGate } from '../../../src/store/net/connection-gate.ts';
+import { PEER_HANDSHAKE_HEADERS as HEADERS, REFUSAL_KIND_HEADER } from '../../../src/store/net/handshake-authenticator.ts';
+import { MEMBER_LIST_HTTP_HEADER } from '../../../src/store/net/peers/member-list-header.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
 import type { LogRow } from '../../../src/store/replica/status.ts';
@@ -88,4 +93,47 @@ it('takes the field beside a sentence, and reads the sentence only without it', 
 
 it('leaves the type of the action out of the events that programs read', () => {
   expect(toPublishedEvent(fakeEvent(1, 'kill n1', { action: 'kill' }))).toStrictEqual(fakeEvent(1, 'kill n1'));
+});
+
+it.each([
+  ['other-cluster', { [HEADERS.cluster]: 'other' }],
+  ['other-member', { [HEADERS.target]: 'n3' }],
+  ['lease-reads', { [HEADERS.leases]: 'on' }],
+  ['certificate', { [HEADERS.node]: 'n3' }],
+  ['joining', { [MEMBER_LIST_HTTP_HEADER]: '0 n1,n3' }],
+] as const)('knows the refusal %s by its kind, and by its sentence only without one', (kind, change) => {
+  const members = fakeIds(3);
+  const gate = new ConnectionGate(
+    {
+      self: asNodeId('n1'),
+      clusterId: 'own',
+      members,
+      memberList: () => ({ since: asLogIndex(0), voters: members }),
+      tokens: [{ role: 'peer', token: 'secret', name: 'peer' }],
+      hostNames: [],
+      peerCertificates: true,
+      log: () => {},
+    },
+    { now: () => 0 },
+  );
+  const peer = { [HEADERS.cluster]: 'own', [HEADERS.node]: 'n2', [HEADERS.target]: 'n1', ...change };
+  const socket = { remoteAddress: '::1', authorized: true, getPeerCertificate: () => ({ subjectaltname: 'DNS:n2' }) };
+  const verdict = gate.judge(
+    { method: 'GET', url: '/', rawHeaders: [], socket, headers: { host: 'localhost', authorization: 'Bearer secret', ...peer } },
+    { isClosing: false, takePlace: () => null },
+  );
+  if (verdict.ok) throw new Error('the peer was admitted');
+  expect(hasRefusal({ refusal: 'reworded', refusalKind: verdict.headers[REFUSAL_KIND_HEADER] }, kind)).toBe(true);
+  expect(hasRefusal({ refusal: verdict.hint }, kind)).toBe(true);
+  expect(hasRefusal({ refusal: verdict.hint, refusalKind: 'other' }, kind)).toBe(false);
+});
+
+it.each([
+  ['halted', reachesHaltedPeer, 'n2 does not serve: its disk is old'],
+  ['refused', isHandshakeRefused, 'refused the connection (HTTP 403)'],
+] as const)('knows the failure %s by its kind, and by its sentence only without one', (failureKind, matches, failure) => {
+  const link = { peer: asNodeId('n2'), connected: false, rttMs: null, queuedBytes: 0, failure };
+  expect(matches({ ...link, failure: 'reworded', failureKind })).toBe(true);
+  expect(matches(link)).toBe(true);
+  expect(matches({ ...link, failureKind: 'other' })).toBe(false);
 });

@@ -5,7 +5,7 @@ import { type ConnectFailureCause, classifyConnectFailure } from '../../../store
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { isCertificateRefusal, isJoiningRefusal, isOtherClusterRefusal, isRefusedFailure } from '../node-texts.ts';
+import { hasRefusal, isHandshakeRefused, type Refusal } from '../node-texts.ts';
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
@@ -27,7 +27,7 @@ import { agreedTime, isReporting, isSameTime } from './reports.ts';
 /** Stands for this program among the ends of connections. No node has a space in its name. */
 const SELF = 'this program';
 
-interface FailedConnection {
+interface FailedConnection extends Refusal {
   readonly from: string;
   readonly to: string;
   readonly reason: string;
@@ -90,13 +90,15 @@ function listFailedConnections({ nodes }: ClusterStatus): readonly FailedConnect
     return [{ from, to: id, reason, cause }];
   });
   const ofPeers = nodes.filter(isReporting).flatMap(({ id, status }) =>
-    status.links.flatMap(({ failure, peer, refusal }): FailedConnection[] => {
+    status.links.flatMap((link): FailedConnection[] => {
+      const { failure, peer, refusal, refusalKind } = link;
       // A refusal is remembered until a connection opens, so a newer failure of another kind replaces it.
-      const isRefused = refusal !== undefined && (failure === undefined || isRefusedFailure(failure));
+      const isRefused = refusal !== undefined && (failure === undefined || isHandshakeRefused(link));
       const reason = isRefused ? refusal : failure;
       if (reason === undefined || !nodes.some((node) => node.id === peer)) return [];
       const cause = classifyConnectFailure(reason);
-      return [{ from: id, to: peer, reason, cause: isRefused && cause === 'other' ? 'refusal' : cause }];
+      if (!isRefused) return [{ from: id, to: peer, reason, cause }];
+      return [{ from: id, to: peer, reason, cause: cause === 'other' ? 'refusal' : cause, refusal, refusalKind }];
     }),
   );
   return [...own, ...ofPeers].filter(({ from, to }) => !outdated.includes(from) && !outdated.includes(to));
@@ -197,7 +199,7 @@ function findMisnamedCertificates(cluster: ClusterStatus, failed: readonly Faile
 }
 
 function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
-  const found = failed.filter(({ cause, reason }) => cause === 'untrusted' && !isCertificateRefusal(reason));
+  const found = failed.filter((each) => each.cause === 'untrusted' && !hasRefusal(each, 'certificate'));
   const engine = foreignEngineOf(cluster);
   // Its members report no links, so these connections are all from this program.
   if (engine !== null && found.length > 0) {
@@ -238,7 +240,7 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
 
 /** The peers accept these nodes as servers, but not as clients. Their refusals say why. */
 function findRefusedCertificates(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
-  const found = failed.filter(({ reason }) => isCertificateRefusal(reason));
+  const found = failed.filter((each) => hasRefusal(each, 'certificate'));
   return blameEnds(cluster, found).map(({ evidence, nodes }) => {
     const own = found.filter(({ from, to }) => nodes.includes(from) || nodes.includes(to));
     const [holders, judges] = [[...new Set(own.map(({ from }) => from))], [...new Set(own.map(({ to }) => to))]];
@@ -344,7 +346,7 @@ function findUnknownTokens(
 /** This program talks to one cluster only, so it cannot ask such a node why its id differs. The node's own log says that. */
 function findOtherClusters(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const reporting: readonly string[] = cluster.nodes.filter(isReporting).map(({ id }) => id);
-  const found = failed.filter(({ reason, to }) => isOtherClusterRefusal(reason) && !reporting.includes(to));
+  const found = failed.filter((each) => hasRefusal(each, 'other-cluster') && !reporting.includes(each.to));
   const nodes = [...new Set(found.map(({ to }) => to))];
   // A node with old data sees the new cluster in the same way, and has a finding of its own.
   const isReplaced = cluster.nodes.some(({ status }) => status?.halted?.recovery === 'replaced-cluster');
@@ -365,8 +367,8 @@ const describeComparison = (nodes: readonly string[]): string =>
 function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const hasLeader = (id: string): boolean =>
     cluster.nodes.some((node) => node.id === id && isReporting(node) && node.status.leader !== null);
-  const endsByItself = ({ from, reason, to }: FailedConnection): boolean =>
-    isJoiningRefusal(reason) && hasLeader(from) && hasLeader(to);
+  const endsByItself = (each: FailedConnection): boolean =>
+    hasRefusal(each, 'joining') && hasLeader(each.from) && hasLeader(each.to);
   const byReason = Map.groupBy(
     failed.filter((each) => each.cause === 'refusal' && !endsByItself(each)),
     ({ reason }) => reason,
@@ -376,7 +378,7 @@ function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[
       const text = `${list(nodes)} ${peers.length === 0 ? 'refuse each other' : `cannot connect with ${list(peers)}`}: ${reason}.`;
       const fix = `correct the node.json of ${list(nodes, 'or')} so that it agrees with the others, then restart that node`;
       // Only this refusal proves a wrong setting. The others also meet a removed member, or a stranger at a member's address.
-      const step = reason.includes('leaseReads') ? fix : describeComparison(nodes);
+      const step = found.some((each) => hasRefusal(each, 'lease-reads')) ? fix : describeComparison(nodes);
       return {
         kind: 'refused',
         severity: 'error',

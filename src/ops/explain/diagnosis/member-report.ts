@@ -3,9 +3,10 @@
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatAge } from '../../../base/text/duration.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent, type MemberStatus, type PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
+import { reachesHaltedPeer } from '../node-texts.ts';
 import { describeName } from './names.ts';
 import { addressOf } from './remedies.ts';
 import { isReporting } from './reports.ts';

@@ -1,9 +1,9 @@
 /** Finds what peers know of a node that this program may not reach: an unfinished move, or a lack of file descriptors. */
 import { sameUrl } from '../../../base/same-url.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { withoutTlsHint } from '../node-texts.ts';
 import { hostOf, isLocal, onMachines } from './remedies.ts';
 import { isReporting, reportOn } from './reports.ts';
 

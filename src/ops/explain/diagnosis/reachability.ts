@@ -3,13 +3,14 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
+import { classifyConnectFailure, isSilentFailure, withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
+import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
-import { isDamageExit, reachesHaltedPeer, withoutTlsHint } from '../node-texts.ts';
+import { reachesHaltedPeer } from '../node-texts.ts';
 import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
@@ -91,7 +92,7 @@ function restoreRoute(cluster: ClusterStatus, { id, route }: ObservedNode, failu
 }
 
 function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
-  if (isDamageExit(exitReason) && dir !== null && nodes.length === 1) {
+  if (offersDataLoss(exitReason) && dir !== null && nodes.length === 1) {
     const command = `raftkv-tui node --config ${quoteForPosixShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
     return [
       byHand(`restore a backup, or give up the entries after the damage: run ${command} until it serves, then press Ctrl-C`),

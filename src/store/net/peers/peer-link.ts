@@ -10,11 +10,13 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { NodeId } from '../../../base/brand.ts';
 import type { CancelTimer } from '../../../base/clock.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { VoterList } from '../../raft/member-list.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
+import type { PeerConnectionStatus } from '../../replica/status.ts';
 import { describeDialFailure } from '../connect-problem.ts';
-import { PEER_HANDSHAKE_HEADERS } from '../handshake-authenticator.ts';
+import { PEER_HANDSHAKE_HEADERS, REFUSAL_KIND_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { DISK_HEADERS } from './disk-messages.ts';
 import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
@@ -55,11 +57,18 @@ export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut
   readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
 }
 
+type Failure = Pick<PeerConnectionStatus, 'failure' | 'failureKind'>;
+type Refusal = Pick<PeerConnectionStatus, 'refusal' | 'refusalKind'>;
+
+const MAX_KIND_LENGTH = 64;
 const FIRST_RETRY_MS = 20;
 const MAX_RETRY_MS = 1_000;
 
 /** Keeps the spelling of a URL, which the leader may record, unless a header cannot carry it. */
 const toHeaderUrl = (url: string): string => (/^[!-~]+$/.test(url) ? url : new URL(url).href);
+
+const failureKindOf = (error: unknown): Failure['failureKind'] =>
+  error instanceof RpcError && error.kind === 'FORBIDDEN' ? 'refused' : 'other';
 
 export class PeerLink {
   readonly #options: PeerLinkOptions;
@@ -70,8 +79,8 @@ export class PeerLink {
   #retryMs = FIRST_RETRY_MS;
   /** The last failure that was logged as a warning, so that it is not repeated; null after a success. */
   #lastProblem: string | null = null;
-  #refusal: string | null = null;
-  #failure: string | null = null;
+  #refusal: Refusal | null = null;
+  #failure: Failure | null = null;
   /** The last report that was sent on the open connection. */
   #lastReport = '';
   /** The peer's new URL after a membership change; null while the original one is valid. */
@@ -108,12 +117,12 @@ export class PeerLink {
   }
 
   /** The peer's reason for refusing this node's last connection; null if it did not refuse it. */
-  get refusal(): string | null {
+  get refusal(): Refusal | null {
     return this.#refusal;
   }
 
   /** Why the last connection to the peer failed or ended; null while one is open. */
-  get failure(): string | null {
+  get failure(): Failure | null {
     return this.isOpen ? null : this.#failure;
   }
 
@@ -217,11 +226,16 @@ export class PeerLink {
     } catch (error) {
       this.#isDialling = false;
       this.#failures += 1;
-      this.#failure = haltReason ?? describeDialFailure(this.#dialledUrl, error);
-      this.#options.onDialFailed?.(this.#dialledUrl, this.#failure);
-      this.#reportFailure(haltReason ?? errorMessageOf(error));
+      this.#onDialFailed(this.#dialledUrl, error, haltReason);
       this.#retryLater();
     }
+  }
+
+  #onDialFailed(url: string, error: unknown, haltReason: string | null): void {
+    const failure = haltReason ?? describeDialFailure(url, error);
+    this.#failure = { failure, failureKind: haltReason === null ? failureKindOf(error) : 'halted' };
+    this.#options.onDialFailed?.(url, failure);
+    this.#reportFailure(haltReason ?? errorMessageOf(error));
   }
 
   /** Failed attempts go through all known URLs: the peer, or the whole cluster, may have moved while this node was down. */
@@ -240,14 +254,15 @@ export class PeerLink {
 
   #onRefused(reason: string, headers: IncomingHttpHeaders): void {
     const { log, onPeerMembers, peer } = this.#options;
-    if (reason !== this.#refusal) log('warn', 'a peer refused the connection', { peer: peer.id, reason });
-    this.#refusal = reason;
+    if (reason !== this.#refusal?.refusal) log('warn', 'a peer refused the connection', { peer: peer.id, reason });
+    const refusalKind = headers[REFUSAL_KIND_HEADER]?.toString().slice(0, MAX_KIND_LENGTH);
+    this.#refusal = { refusal: reason, ...(refusalKind !== undefined && { refusalKind }) };
     const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);
     if (list !== null) onPeerMembers?.(peer.id, list);
   }
 
   #onLost(why: string): void {
-    this.#failure = why;
+    this.#failure = { failure: why, failureKind: 'other' };
     this.#socket = null;
     if (this.#stop.signal.aborted) return;
     this.#options.onLost(why);

@@ -236,8 +236,8 @@ export class PeerTransport implements RaftTransport {
       ...(link.openUrl === null ? {} : { url: link.openUrl }),
       ...(link.pingText === OUT_OF_FILES ? { isOutOfFiles: true } : {}),
       ...this.#options.disks?.peers.status(peer),
-      ...(link.failure === null ? {} : { failure: link.failure }),
-      ...(link.refusal === null ? {} : { refusal: link.refusal }),
+      ...link.failure,
+      ...link.refusal,
     }));
   }
 

@@ -246,10 +246,14 @@ export interface PeerConnectionStatus {
   readonly isOutOfFiles?: boolean | undefined;
   /** Why the peer refuses the connection. */
   readonly refusal?: string | undefined;
+  /** Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older. */
+  readonly refusalKind?: string | undefined;
   /** Time since the peer was last heard. Idle peers ping each second. */
   readonly silentMs?: number | undefined;
   /** Why the last connection to the peer failed or ended. */
   readonly failure?: string | undefined;
+  /** `halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason. */
+  readonly failureKind?: "halted" | "refused" | "other" | undefined;
   /** A second or older copy of the peer that was refused in the last seconds, and where the member's disk is. */
   readonly refusedCopy?: RefusedCopy | undefined;
   /** Only while the peer reports that its disk is full. */

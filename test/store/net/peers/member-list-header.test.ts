@@ -98,7 +98,7 @@ describe('the member list in a handshake', () => {
       heard: [[n1, others]],
       warnings: [reason],
     });
-    expect(link).toMatchObject({ connected: false, refusal: reason });
+    expect(link).toMatchObject({ connected: false, refusal: reason, refusalKind: 'members', failureKind: 'refused' });
   });
 
   it('is named to a node that is not in it', async () => {
