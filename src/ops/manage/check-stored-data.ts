@@ -1,5 +1,5 @@
 /** For `node --check`: reads the log, the snapshots and the vote of a stopped node. A running node verifies these by itself. */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import type { LoadedNodeConfig } from '../../store/node/config/load-config.ts';
@@ -9,6 +9,9 @@ import { readRecoveryRecord } from '../../store/node/recovery/record.ts';
 import type { StartProblem } from '../../store/replica/status.ts';
 import { HARD_STATE_FILE_BYTES, HARD_STATE_FILE_NAMES } from '../../store/storage/hard-state.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
+import { ENDS_WITHIN_SNAPSHOT } from '../../store/storage/snapshots/snapshot-format.ts';
+import { LOG_RECORD_HEADER_BYTES, logRecordEnd, readLogRecordHeader } from '../../store/storage/wal/record.ts';
+import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../store/storage/wal/segment.ts';
 import { NodeStillRunningError, readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 
 const REPLACE_DATA = 'move the data folder aside so that the leader refills the node, or restore a backup';
@@ -20,7 +23,9 @@ export async function checkStoredData(loaded: LoadedNodeConfig): Promise<readonl
     if (!hasData(dataDir) || readRecoveryRecord(realFiles, loaded).steps !== undefined) return [];
     const found = await readStoppedNodeData(dataDir);
     const judged = judge(found, config.members.length === 1);
-    return found.damage.map((damage) => ({ topic: 'data', text: describeDamage(damage), ...judged }));
+    // A damaged snapshot is also listed as the cause of the gap before the log.
+    const texts = new Set(found.damage.map((damage) => describeDamage(damage, dataDir)));
+    return [...texts].map((text) => ({ topic: 'data', text, ...judged }));
   } catch (error) {
     if (error instanceof NodeStillRunningError) return [];
     return [{ topic: 'data', level: 'error', text: errorMessageOf(error), remedy: REPLACE_DATA }];
@@ -42,10 +47,30 @@ function judge({ hardState, isWhole }: DataDirectoryInspection, isAlone: boolean
   return { level: 'warning', remedy: 'start the node while the others serve, so that the leader repairs its log' };
 }
 
-function describeDamage({ detail, file, offset }: StorageDamage): string {
-  const size = statSync(file, { throwIfNoEntry: false })?.size;
-  if (size === undefined) return `${file} is missing`;
-  if (size === 0) return `${file} is empty`;
-  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name)) && size < HARD_STATE_FILE_BYTES) return `${file} is cut short`;
-  return `${file}${offset === null ? '' : ` at byte ${offset} of ${size}`}: ${detail}`;
+const isSegment = (file: string): boolean => file.endsWith('.log');
+
+function describeDamage(damage: StorageDamage, dataDir: string): string {
+  const { detail, file, offset } = damage;
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats === undefined) return `${file} is missing`;
+  if (stats.isDirectory()) return `${file}: ${detail}`;
+  if (stats.size === 0) return `${file} is empty`;
+  if (isCutShort(damage, stats.size)) return `${file} is cut short`;
+  if (offset !== null) return `${file} at byte ${offset} of ${stats.size}: ${detail}`;
+  // A segment is blamed as a whole only for a gap before it.
+  if (isSegment(file)) return `a snapshot in ${join(dataDir, 'snap')} or a segment before ${file} is missing: ${detail}`;
+  return `${file}: ${detail}`;
+}
+
+function isCutShort({ detail, file, offset }: StorageDamage, size: number): boolean {
+  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name))) return size < HARD_STATE_FILE_BYTES;
+  if (!isSegment(file)) return detail === ENDS_WITHIN_SNAPSHOT;
+  return size < LOG_SEGMENT_HEADER_BYTES || (offset !== null && endsWithinRecord(readFileSync(file), offset));
+}
+
+/** If nothing but zeros follows the last record, the segment may be whole, and a later one missing. */
+function endsWithinRecord(segment: Buffer, at: number): boolean {
+  const header = readLogRecordHeader(segment, at, logSegmentChecksumSeed(segment));
+  const end = header === null ? at + LOG_RECORD_HEADER_BYTES : logRecordEnd(at, header);
+  return end > segment.length && segment.subarray(at).some((byte) => byte !== 0);
 }

@@ -7,6 +7,7 @@ import { quoteForPosixShell } from '../../../base/text/quote.ts';
 import type { StartProblem } from '../../replica/status.ts';
 import { SMALL_FILES } from '../../storage/directory.ts';
 import { FORMAT_FILE } from '../../storage/format-mark.ts';
+import { filterSnapshotFileNames } from '../../storage/snapshots/snapshot-file-store.ts';
 import { parseLogSegmentNumber } from '../../storage/wal/segment.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
 
@@ -58,22 +59,33 @@ async function listNeeds(dataDir: string, existing: string): Promise<readonly Ne
     .filter((name) => parseLogSegmentNumber(name) !== null)
     .sort()
     .map((name) => join(wal, name));
-  const snapshots = (await listNames(snap)).map((name) => join(snap, name));
+  const inSnap = await listNames(snap);
+  const newestSnapshot = filterSnapshotFileNames(inSnap)
+    .slice(-1)
+    .map((name) => join(snap, name));
   const folders = [existing, wal, snap];
   const need = (level: Need['level'], mode: number, kind: Need['kind'], paths: readonly string[]): readonly Need[] =>
     paths.map((path) => ({ path, kind, mode, level }));
   return [
     ...need('fatal', existing === dataDir ? R_OK | X_OK : W_OK | X_OK, 'folder', folders),
     ...need('fatal', R_OK | W_OK, 'file', [...SMALL_FILES.map((name) => join(dataDir, name)), ...segments.slice(-1)]),
-    ...need('fatal', R_OK, 'file', [join(dataDir, FORMAT_FILE)]),
+    ...need('fatal', R_OK, 'file', [join(dataDir, FORMAT_FILE), ...segments, ...newestSnapshot]),
     ...need(segments.length === 0 ? 'fatal' : 'error', W_OK, 'folder', folders),
-    ...need('error', R_OK, 'file', [...segments, ...snapshots]),
+    ...need(
+      'error',
+      R_OK,
+      'file',
+      inSnap.map((name) => join(snap, name)),
+    ),
   ];
 }
 
-function findWrongKind({ kind, path }: Need, found: Stats): Obstacle | null {
+function findWrongKind({ kind, level, path }: Need, found: Stats): Obstacle | null {
   if (kind === 'folder' && !found.isDirectory())
     return { level: 'fatal', text: `${path} is not a folder`, remedy: 'replace it with a folder' };
+  // A folder among the files that a start does not need, such as lost+found, does no harm.
+  if (kind === 'file' && level === 'fatal' && found.isDirectory())
+    return { level, text: `${path} is a folder, not a file`, remedy: 'remove that folder' };
   return null;
 }
 

@@ -3,7 +3,7 @@
 import { lstat, readFile, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
-import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { MIN_INODES } from '../../replica/health.ts';
 import type { StartProblem } from '../../replica/status.ts';
@@ -71,9 +71,8 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
   const owner = { clusterId: config.dataClusterId ?? config.clusterId, nodeId: asNodeId(config.id) };
   for (const name of [FORMAT_FILE, ...HARD_STATE_FILE_NAMES]) {
     const path = join(dataDir, name);
-    const bytes = await readFile(path).catch(systemErrorCodeOf);
-    if (bytes === 'EISDIR') return [problem('fatal', `${path} is a folder, not a file`, 'remove that folder')];
-    if (!Buffer.isBuffer(bytes)) continue;
+    const bytes = await readFile(path).catch(() => null);
+    if (bytes === null) continue;
     const found = name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
     if (!(found instanceof StorageError)) continue;
     const damage = name === FORMAT_FILE ? findJsonDamage(bytes.toString()) : null;

@@ -53,7 +53,8 @@ export async function checkLoaded(
   const damaged = (loaded.damagedFiles ?? []).map(
     (text): StartProblem => ({ topic: 'certificate', level: 'warning', text, remedy: 'correct that file' }),
   );
-  return [...damaged, ...(await Promise.all(results)).flat()];
+  const doubts = (loaded.doubts ?? []).map((text): StartProblem => ({ topic: 'configuration', level: 'note', text }));
+  return [...damaged, ...doubts, ...(await Promise.all(results)).flat()];
 }
 
 const describeUnfinished = (topic: StartProblem['topic']): string => `the ${topic} check has not finished`;

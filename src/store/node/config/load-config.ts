@@ -12,7 +12,9 @@ import { describeNodeConfigErrors } from './config-errors.ts';
 import { expandVariables } from './config-variables.ts';
 import { findJsonDamage, findPemDamage, IS_CUT_SHORT, IS_EMPTY, type PemKind } from './file-damage.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
-import { readSecretFile, versionOfFile } from './secret-file.ts';
+import { type CheckedSecretFile, readSecretFile, versionOfFile } from './secret-file.ts';
+
+const LACKS_LINE_BREAK = 'does not end with a line break, so it may be cut short';
 
 export class NodeConfigError extends Error {
   override readonly name = 'ConfigError';
@@ -39,6 +41,8 @@ export interface LoadedNodeConfig {
   readonly warnings?: readonly string[];
   /** What is wrong with the TLS files that did not stop the loading: those of authorities, and those that `inUse` stands in for. */
   readonly damagedFiles?: readonly string[];
+  /** States of files that are valid, but may be the result of damage. */
+  readonly doubts?: readonly string[];
 }
 
 interface LoadOptions {
@@ -93,12 +97,14 @@ export async function loadNodeConfig(
     credentialFiles: files.versions,
     warnings: files.warnings,
     damagedFiles: files.damagedFiles,
+    doubts: files.doubts,
   };
 }
 
 class ConfigFileReader {
   readonly warnings: string[] = [];
   readonly damagedFiles: string[] = [];
+  readonly doubts: string[] = [];
   readonly versions = new Map<string, string>();
   readonly #problems: string[] = [];
   readonly #openToOthers: string[] = [];
@@ -134,7 +140,7 @@ class ConfigFileReader {
   /** Returns null if the file is unusable. If it `isReplaceable`, that is recorded in `damagedFiles` instead of as a problem. */
   pem(path: string, kind: PemKind, isReplaceable: boolean): string | null {
     const known = this.#problems.length;
-    const text = kind === 'certificate' ? this.text(path) : (this.secret(path)?.trim() ?? null);
+    const text = kind === 'certificate' ? this.text(path) : (this.secret(path).text?.trim() ?? null);
     const damage = text === null ? null : findPemDamage(text, kind);
     if (damage !== null) this.add(`${path} ${damage}`);
     if (isReplaceable) this.damagedFiles.push(...this.#problems.splice(known));
@@ -149,29 +155,34 @@ class ConfigFileReader {
     return text ?? '';
   }
 
-  /** Reads a file with an access token or a private key; null if it is unusable. */
-  secret(path: string): string | null {
+  /** Reads a file with an access token or a private key, and records what is wrong with it. */
+  secret(path: string): CheckedSecretFile {
     this.versions.set(path, versionOfFile(path));
     const found = readSecretFile(path, { anyOwner: this.#anyOwner });
     if (found.warning !== null) this.warnings.push(found.warning);
     if (found.problem === 'open-to-others') this.#openToOthers.push(path);
     else if (found.problem !== null) this.add(found.problem);
-    return found.text;
+    return found;
   }
 
   /** The file is optional. It is watched while it is missing, too. */
   limitedTokens(path: string): readonly AccessToken[] {
     this.versions.set(path, versionOfFile(path));
+    if (!existsSync(path)) return [];
+    const { endsWithinLine, text } = this.secret(path);
+    if (text === '') this.doubts.push(`${path} ${IS_EMPTY}, so the node accepts no limited token`);
+    // A line that is cut within a prefix is still valid, and grants more keys.
+    if (endsWithinLine) this.doubts.push(`${path} ${LACKS_LINE_BREAK}`);
     try {
-      return existsSync(path) ? parseLimitedTokens(this.secret(path) ?? '') : [];
+      return parseLimitedTokens(text ?? '');
     } catch (error) {
-      this.add(`${path} ${errorMessageOf(error)}`);
+      this.add(`${path} ${errorMessageOf(error)}${endsWithinLine ? `; the file ${LACKS_LINE_BREAK}` : ''}`);
       return [];
     }
   }
 
   tokens(path: string, role: AccessToken['role']): readonly AccessToken[] {
-    const text = this.secret(path);
+    const { text } = this.secret(path);
     if (text === null) return [];
     try {
       return parseAccessTokens(text, role);

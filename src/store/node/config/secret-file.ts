@@ -9,6 +9,8 @@ export interface CheckedSecretFile {
   readonly text: string | null;
   readonly problem: string | null;
   readonly warning: string | null;
+  /** Whether the last line lacks its line break, which `text` does not show. */
+  readonly endsWithinLine?: boolean;
 }
 
 const OPEN_TO_OTHERS = 0o007;
@@ -39,14 +41,15 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');
     const hasTrustedOwner = anyOwner || isMounted || uid === self || uid === ROOT_UID;
     if (!hasTrustedOwner) return refused(`${path} belongs to another user`);
-    const text = editedText(readFileSync(descriptor)).trimEnd();
+    const whole = editedText(readFileSync(descriptor));
+    const contents = { text: whole.trimEnd(), endsWithinLine: whole.slice(whole.lastIndexOf('\n') + 1).trim() !== '' };
     if (isMounted) {
       const warning = (mode & OPEN_TO_OTHERS) === 0 ? null : `the secret ${path} is open to all users who can see its mount`;
-      return { text, problem: null, warning };
+      return { ...contents, problem: null, warning };
     }
     const isLink = lstatSync(path).isSymbolicLink();
     const traits = [...(isLink ? ['is a link'] : []), ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group'])];
-    return { text, problem: null, warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}` };
+    return { ...contents, problem: null, warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}` };
   } catch (error) {
     return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   } finally {

@@ -115,6 +115,8 @@ function frame(body: Buffer, length: number, previous: number, room?: Buffer): E
   return { bytes, chain };
 }
 
+export const ENDS_WITHIN_SNAPSHOT = 'the file ends within the snapshot';
+
 /** Error for invalid bytes in a snapshot; `offset` counts from the start of the file. */
 export class SnapshotCorruptionError extends Error {
   override readonly name = 'SnapshotDamage';
@@ -175,7 +177,7 @@ export class SnapshotParser {
 
   /** Returns the footer after the last portion was parsed. Throws SnapshotCorruptionError if the snapshot is incomplete. */
   end(): SnapshotFooter {
-    if (this.#footer === null || this.#restBytes > 0) this.#fail('the file ends within the snapshot');
+    if (this.#footer === null || this.#restBytes > 0) this.#fail(ENDS_WITHIN_SNAPSHOT);
     return this.#footer;
   }
 

@@ -1,4 +1,4 @@
-import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -61,18 +61,38 @@ it('keeps a working certificate in place of one that peers would refuse, and tri
   expect(await poll(60)).toEqual(['refused']);
 });
 
-it.each(
-  ['node.key', 'node.crt', 'ca.crt'].flatMap((file) => [
-    { file, state: 'is empty', damage: (path: string) => truncateSync(path) },
-    { file, state: 'is cut short', damage: (path: string) => truncateSync(path, 100) },
-    { file, state: 'ENOENT', damage: (path: string) => rmSync(path) },
-  ]),
-)('keeps the working files when $file says $state, and still revokes a token', async ({ damage, file, state }) => {
-  const before = await loadNodeConfig(at('n1/node.json'));
-  const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };
-  damage(at(`n1/${file}`));
-  writeFileSync(at('n1/client.token'), 'b'.repeat(64));
-  await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
-  expect(node.replaceCredentials.mock.calls).toMatchObject([[{ tls: before.tls, tokens: { client: 'b'.repeat(64) } }]]);
-  expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
-});
+const listDamage = (file: string) => [
+  { file, state: 'is empty', damage: (path: string) => truncateSync(path) },
+  { file, state: 'is cut short', damage: (path: string) => truncateSync(path, 100) },
+  { file, state: 'ENOENT', damage: (path: string) => rmSync(path) },
+  { file, state: '(EISDIR|is a folder)', damage: (path: string) => [rmSync(path), mkdirSync(path)] },
+];
+
+it.each(['node.key', 'node.crt', 'ca.crt'].flatMap(listDamage))(
+  'keeps the working files when $file says $state, and still revokes a token',
+  async ({ damage, file, state }) => {
+    const before = await loadNodeConfig(at('n1/node.json'));
+    const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };
+    damage(at(`n1/${file}`));
+    writeFileSync(at('n1/client.token'), 'b'.repeat(64));
+    await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
+    expect(node.replaceCredentials.mock.calls).toMatchObject([[{ tls: before.tls, tokens: { client: 'b'.repeat(64) } }]]);
+    expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
+  },
+);
+
+it.each(['etcd.key', 'etcd.crt', 'etcd-ca.crt'].flatMap(listDamage))(
+  "keeps the working files of etcd's API when $file says $state",
+  async ({ damage, file, state }) => {
+    const config = JSON.parse(readFileSync(at('n1/node.json'), 'utf8'));
+    const tls = { certFile: 'etcd.crt', keyFile: 'etcd.key', caFile: 'etcd-ca.crt' };
+    for (const [setting, name] of Object.entries(tls)) copyFileSync(at(`n1/${config.tls[setting]}`), at(`n1/${name}`));
+    writeFileSync(at('n1/node.json'), JSON.stringify({ ...config, etcdApi: { port: 2379, tls } }));
+    const before = await loadNodeConfig(at('n1/node.json'));
+    const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };
+    damage(at(`n1/${file}`));
+    await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
+    expect(node.replaceCredentials.mock.calls).toMatchObject([[{ etcdTls: before.etcdTls }]]);
+    expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
+  },
+);
