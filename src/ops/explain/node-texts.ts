@@ -43,6 +43,9 @@ export function listAwaited({ awaitedPeers, waitsFor = '' }: MemberStatus): read
   return awaitedPeers ?? /waits for (.+) to answer$/.exec(waitsFor)?.[1]?.split(', ') ?? [];
 }
 
+/** Whether an older node has failed to read a snapshot because a newer release wrote it. It reports that as damage. */
+export const isOfNewerRelease = (snapshotError: string): boolean => snapshotError.includes('unknown record kind');
+
 export function shortageKind({ kind, detail }: NonNullable<MemberStatus['shortage']>): 'quota' | 'memory' {
   return kind ?? (detail.includes('quota') ? 'quota' : 'memory');
 }

@@ -20,6 +20,12 @@ const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
 /** Whether the message of an error names the flag that lets a node start with a damaged log. */
 export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
 
+/** Matches the next steps that end in LAST_RESORT, in every release, and also in a text that was shortened. */
+const LOSS_ADVICE = /\. Nothing was changed(?:, and no other node|\. It is unknown).*?(?:moved to quarantine\/\.|$)/g;
+
+/** That advice is for an only voter that cannot start. It is wrong in the errors of a node that runs. */
+export const withoutLossAdvice = (message: string): string => message.replace(LOSS_ADVICE, '');
+
 interface StorageErrorParts {
   readonly kind: StorageErrorKind;
   readonly file: string;

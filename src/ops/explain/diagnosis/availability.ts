@@ -13,6 +13,7 @@ import {
   findNamedLeader,
   isReporting,
   MAX_WAIT_MS,
+  needsStart,
   observeConnectivity,
   type ReportingNode,
 } from './reports.ts';
@@ -101,7 +102,7 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   const unknown = nodes.filter((node) => node.unknown !== undefined && voters.includes(node.id)).map(({ id }) => id);
   if (unknown.length > 0 && reporting.length === 0)
     return { kind: 'no-contact', text: 'No node can be asked, so it is unknown whether the cluster serves.' };
-  if (nodes.every(({ state }) => state === 'down')) {
+  if (nodes.every(needsStart)) {
     const wording = no('node is running: no reads, no writes');
     if (cluster.faults.length > 0 || (isLocal(cluster) && !nodes.every(({ isStopped }) => isStopped === true)))
       return { kind: 'quorum', ...wording };

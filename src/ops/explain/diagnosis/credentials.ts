@@ -9,7 +9,6 @@ import { hasRefusal, isHandshakeRefused, type Refusal } from '../node-texts.ts';
 import { describeAnswers, isDisplaced, listAnswers, listMisled } from './answers.ts';
 import { blameNodes } from './blame.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { isInOldCluster } from './halts.ts';
 import {
   addressOf,
   CERTIFICATE_FILES,
@@ -22,7 +21,7 @@ import {
   renewCertificates,
   replaceFiles,
 } from './remedies.ts';
-import { agreedTime, isReporting, isSameTime } from './reports.ts';
+import { agreedTime, isInOldCluster, isReporting, isSameTime } from './reports.ts';
 
 /** Stands for this program among the ends of connections. No node has a space in its name. */
 const SELF = 'this program';

@@ -3,14 +3,14 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { type Finding, runCommand } from '../finding.ts';
 import { isLocal, mountMissingVolumes, restoreLive, startNodes } from './remedies.ts';
-import { isReporting } from './reports.ts';
+import { isReporting, needsStart } from './reports.ts';
 
 export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
   const reporting = cluster.nodes.filter(isReporting);
   const silent = cluster.nodes.filter((node) => !isReporting(node));
   const areEmpty = reporting.every(({ status }) => status.lastIndex === 0 && status.waitsFor !== undefined);
   const waitsToJoin = reporting.some(({ id, status }) => status.configuration.learners.includes(id));
-  const areKnown = silent.every(({ state, unknown }) => state === 'down' && unknown === undefined);
+  const areKnown = silent.every((node) => needsStart(node) && node.unknown === undefined);
   if (isLocal(cluster) || !areEmpty || !waitsToJoin || !areKnown || silent.length >= reporting.length) return null;
   const [ids, down] = [reporting.map(({ id }) => id), silent.map(({ id }) => id)];
   const clause = `no running node has data (${ids.join(', ')})`;

@@ -1,7 +1,7 @@
 /** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
-import { describeReplacedNode, isReplacedFailure } from '../../../store/net/connect-problem.ts';
+import { describeReplacedNode } from '../../../store/net/connect-problem.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -20,7 +20,7 @@ import {
   restoreLive,
   startNodes,
 } from './remedies.ts';
-import { findRefuser, isReporting, type ReportingNode, reportOn } from './reports.ts';
+import { findRefuser, isInOldCluster, isReporting, needsStart, type ReportingNode, reportOn } from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
 
@@ -126,9 +126,6 @@ function describeReplaced(node: ReportingNode): Finding {
   };
 }
 
-/** This program keeps to the new cluster, so it knows such a node only from its handshake. */
-export const isInOldCluster = ({ silence }: ObservedNode): boolean => isReplacedFailure(silence);
-
 function findOldCluster(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
   const members = cluster.nodes.filter(isInOldCluster).map(({ id, silence = '', url }) => ({ id, url, answer: silence }));
   const others = (audit?.replacedNodes ?? [])
@@ -176,7 +173,7 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
     `${halted?.peer} ${isOlder ? 'has seen a newer state of that disk' : `was connected to another copy of ${id}`}${at}.`,
     `${id} refills itself once the other voters serve, if they hold all its data.`,
   ];
-  const down = cluster.nodes.filter(({ state }) => state === 'down').map((node) => node.id);
+  const down = cluster.nodes.filter(needsStart).map((node) => node.id);
   const start = down.length === 0 ? [] : [startNodes(cluster, down)];
   const when = 'if it stays halted, since it may have writes that the others lack';
   const byOperator =
@@ -220,7 +217,7 @@ function recoverFromAccuser(cluster: ClusterStatus, halt: Halt | undefined): rea
   const accuser = cluster.nodes.find(({ id }) => id === halt?.peer);
   if (accuser === undefined || isReporting(accuser)) return recoverFromLostDisks(cluster);
   // A node that is paused or cannot be reached has a finding with its own remedy.
-  return accuser.state === 'down' && accuser.unknown === undefined ? [startNodes(cluster, [accuser.id])] : [];
+  return needsStart(accuser) && accuser.unknown === undefined ? [startNodes(cluster, [accuser.id])] : [];
 }
 
 /** One intact disk beside two restored ones looks like a rehearsal's folder beside two intact ones, so the operator chooses. */

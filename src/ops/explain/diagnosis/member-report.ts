@@ -5,6 +5,7 @@ import { formatAge } from '../../../base/text/duration.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent, type MemberStatus, type PeerConnectionStatus } from '../../../store/replica/status.ts';
+import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
 import { describeName } from './names.ts';
@@ -27,7 +28,7 @@ export function reportOnMembers(cluster: ClusterStatus, audit: ClusterAudit | un
       ...(isReporting(node) && audit !== undefined ? [`timing: ${describeTiming(node.status)}`] : []),
       ...(names.length === 0 ? [] : [`names: ${names.map(describeName).join('; ')}`]),
       ...problems.filter(({ level }) => level === 'note').map(({ text }) => `note: ${text}`),
-      ...errors.map(({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${text}`),
+      ...errors.map(({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`),
     ];
     return { id: node.id, summary: `${node.id} at ${addressOf(cluster, node.id)} ${describeState(node)}`, observations };
   });
@@ -79,6 +80,6 @@ export function listRecentErrors(cluster: ClusterStatus, audit: ClusterAudit | u
     const isCurrent = (text: string): boolean => !cluster.nodes.some((peer) => /peer: ([^,)]+)/.exec(text)?.[1] === peer.id);
     // The last line is often only the consequence of an earlier one.
     const recent = audit?.checks?.get(id)?.errors.filter(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text)) ?? [];
-    return recent.map(({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${text}`);
+    return recent.map(({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`);
   });
 }

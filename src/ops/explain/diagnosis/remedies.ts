@@ -7,7 +7,7 @@ import { platformCommands } from '../../cluster/deployment/platform-commands.ts'
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { findRefuser, isReporting, type ReportingNode } from './reports.ts';
+import { findRefuser, isInOldCluster, isReporting, type ReportingNode } from './reports.ts';
 
 export const isLocal = ({ dir }: ClusterStatus): boolean => dir !== null;
 
@@ -126,7 +126,7 @@ export const restoreLive = (file = 'FILE'): RemedyStep => runCommand('restore', 
 
 /** Only the operator knows whether a silent member is destroyed, so no printed command says so. */
 export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
-  const silent = cluster.nodes.filter((node) => !isReporting(node)).map(({ id }) => id);
+  const silent = cluster.nodes.filter((node) => !isReporting(node) && !isInOldCluster(node)).map(({ id }) => id);
   const text = `start ${joinWithConjunction(silent)}, even with an empty disk; name a member whose machine is gone for good with --destroyed in the next step`;
   return silent.length === 0 ? [] : [byHand(text)];
 }

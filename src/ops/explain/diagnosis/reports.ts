@@ -1,6 +1,7 @@
 /** What the nodes report of themselves and of each other. */
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent, type MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type ClusterConnectivity, canReplicate, faultsBlockingLink, listVoters } from '../connectivity.ts';
@@ -10,6 +11,12 @@ export type ReportingNode = ObservedNode & { readonly status: MemberStatus };
 /** Whether the node's status describes the present. */
 export const isReporting = (node: ObservedNode): node is ReportingNode =>
   node.state === 'up' && node.status !== null && node.silence === undefined && node.unknown === undefined;
+
+/** This program keeps to the new cluster, so it knows such a node only from its handshake. */
+export const isInOldCluster = ({ silence }: ObservedNode): boolean => isReplacedFailure(silence);
+
+/** A node of the old cluster counts as down in the new one, but its process runs. */
+export const needsStart = (node: ObservedNode): boolean => node.state === 'down' && !isInOldCluster(node);
 
 /** The leader. One that cannot be asked is known from its followers. */
 export function findNamedLeader({ leader, nodes, term }: ClusterStatus): NodeId | null {

@@ -4,6 +4,7 @@ import { formatAge } from '../../../base/text/duration.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { SHORT_RUN_MS } from '../../../store/replica/health.ts';
 import type { EndedRun, FatalError, RestartReport } from '../../../store/replica/status.ts';
+import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep } from '../finding.ts';
 import { isDisplaced } from './answers.ts';
@@ -46,7 +47,10 @@ function findReportedLoop(cluster: ClusterStatus, { id, status: { restarts, upti
     severity: 'warn',
     nodes: [id],
     text: `${id} keeps restarting: it has ended ${runs.length} times in the last ${formatAge(startedAt - first.endedAt + uptimeMs)}.`,
-    evidence: [...describeEnds(runs), ...(fatal === undefined ? [] : [`Its last fatal error: ${fatal.error}`])],
+    evidence: [
+      ...describeEnds(runs),
+      ...(fatal === undefined ? [] : [`Its last fatal error: ${withoutLossAdvice(fatal.error)}`]),
+    ],
     remedy: adviseOn(cluster, id, runs, fatal),
   };
 }
@@ -114,5 +118,5 @@ export function describeFatalErrors(cluster: ClusterStatus): readonly string[] {
 
 function describeFatalError(id: string, { lastFatal }: RestartReport, now: number): readonly string[] {
   if (lastFatal === undefined || now - lastFatal.time > RECENT_MS) return [];
-  return [`${id} exited with a fatal error ${formatAge(now - lastFatal.time)} ago: ${lastFatal.error}`];
+  return [`${id} exited with a fatal error ${formatAge(now - lastFatal.time)} ago: ${withoutLossAdvice(lastFatal.error)}`];
 }

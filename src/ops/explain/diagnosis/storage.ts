@@ -4,14 +4,15 @@ import { majority } from '../../../base/majority.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
+import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
-import { listAwaited, shortageKind } from '../node-texts.ts';
-import { onMachines, startNodes } from './remedies.ts';
-import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, type ReportingNode } from './reports.ts';
+import { isOfNewerRelease, listAwaited, shortageKind } from '../node-texts.ts';
+import { onMachines, onPlatform, startNodes } from './remedies.ts';
+import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, needsStart, type ReportingNode } from './reports.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -99,13 +100,33 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
 
 function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
   if (status.snapshotFailure === undefined) return null;
-  const { count, error } = status.snapshotFailure;
+  const { count } = status.snapshotFailure;
+  const error = withoutLossAdvice(status.snapshotFailure.error);
+  if (isOfNewerRelease(error)) return describeOldRelease(cluster, id, error);
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
   const evidence = [
     `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
   ];
   const remedy = [onMachines(cluster, [id], `remove the cause of that error of ${id}; the next snapshot clears this`)];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `Snapshots of ${id} fail: ${error}.`, evidence, remedy };
+}
+
+function describeOldRelease(cluster: ClusterStatus, id: string, error: string): Finding {
+  const goBack = byHand('follow "Go back with a backup" in docs/operate/upgrades.md');
+  return {
+    kind: 'snapshot',
+    severity: 'warn',
+    nodes: [id],
+    text: `${id} cannot be filled: its release is too old to read the cluster's data.`,
+    evidence: [
+      `It refuses the leader's snapshot: ${error}.`,
+      'Nothing is damaged, and another refill would fail in the same way.',
+    ],
+    remedy: [
+      onPlatform(cluster, [id], `install the leader's release for ${id} again, and restart it`),
+      { ...goBack, when: 'to take the cluster to the older release' },
+    ],
+  };
 }
 
 function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
@@ -219,9 +240,7 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
 }
 
 function reachAwaited(cluster: ClusterStatus, node: ReportingNode): readonly RemedyStep[] {
-  const down = cluster.nodes
-    .filter(({ id, state }) => state === 'down' && listAwaited(node.status).includes(id))
-    .map(({ id }) => id);
+  const down = cluster.nodes.filter((peer) => needsStart(peer) && listAwaited(node.status).includes(peer.id)).map(({ id }) => id);
   return down.flatMap((id) => [
     startNodes(cluster, [id]),
     { ...runCommand('member', 'remove', id), when: `if ${id} is gone for good` },

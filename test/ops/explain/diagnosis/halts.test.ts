@@ -236,3 +236,25 @@ it('reports a member of a replaced cluster once, with that cluster', () => {
     },
   ]);
 });
+
+describe('machines that run in a replaced cluster', () => {
+  const old = { state: 'down', silence: describeReplacedNode('a'.repeat(32)) } as const;
+  const leaderless = withNode({ ...remote, leader: null }, 'n1', {}, { role: 'pre-candidate', leader: null, version: '0.6.0' });
+  const withOld = withNode(leaderless, 'n2', old, null);
+  const down = { state: 'down', silence: 'nothing listens (ECONNREFUSED)' } as const;
+  const waiting = { repairing: true, waitsFor: 'n3 waits', awaitedPeers: [asNodeId('n2')] };
+
+  it.each([
+    ['they are the majority', withNode(withOld, 'n3', old, null), /recover --live/],
+    ['another node is down', withNode(withOld, 'n3', down, null), /start n3, even with an empty disk/],
+    ['all other nodes are down', withNode(withNode(withOld, 'n3', down, null), 'n1', down, null), /start n1/],
+    ['an empty node waits for them', withNode(withNode(remote, 'n2', old, null), 'n3', {}, waiting), /stop n2, move/],
+    ['another node has an old disk', halt(withOld, 'n3', { cause: 'older-disk', peer: asNodeId('n2') }), /recover --live/],
+  ])('are not told to start when %s', (_, cluster, advice) => {
+    const fixes = examine(cluster)
+      .map(({ fix }) => fix)
+      .join('\n');
+    expect(fixes).not.toMatch(/start (n1, )?n2/);
+    expect(fixes).toMatch(advice);
+  });
+});

@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
+import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
+import { describeFatalErrors } from '../../../../src/ops/explain/diagnosis/restarts.ts';
+import { StorageError } from '../../../../src/store/storage/storage-error.ts';
+import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+import { examine } from '../../../support/findings.ts';
+
+/** What release 0.5.0 reports when the leader sends it a snapshot with a binary key. */
+const TOO_NEW =
+  '/data/snap/incoming.tmp at byte 64: a chunk does not fit: unknown record kind 10. Nothing was changed, and no other node has the lost entries. Restore a backup, or run `raftkv-tui node --config FILE --accept-data-loss` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.';
+const damage = (kind: 'corrupt' | 'suspect'): string =>
+  new StorageError({ kind, file: '/data/snap/1', offset: 0, detail: 'it is damaged' }).message;
+
+function failingWith(error: string): ClusterStatus {
+  const restarts = { count: 1, runs: [], startedAt: 2, lastFatal: { time: 1, error } };
+  return withNode({ ...fakeClusterStatus(3), dir: null }, 'n3', {}, { snapshotFailure: { error, count: 9 }, restarts });
+}
+
+it("leads a node whose release cannot read the leader's data to the way back", () => {
+  expect(examine(failingWith(TOO_NEW))).toMatchObject([
+    {
+      kind: 'snapshot',
+      text: expect.stringContaining('its release is too old'),
+      fix: expect.stringMatching(/install the leader's release.*"Go back with a backup" in docs\/operate\/upgrades.md/),
+    },
+  ]);
+  expect(examine(failingWith(damage('corrupt')))).toMatchObject([
+    { text: 'Snapshots of n3 fail: /data/snap/1 at byte 0: it is damaged.' },
+  ]);
+});
+
+it.each([TOO_NEW, TOO_NEW.slice(0, 230), damage('corrupt'), damage('suspect')])(
+  'relays the error of a running node without its advice to lose data (%#)',
+  (error) => {
+    const cluster = failingWith(error);
+    const errors = [{ agoMs: 0, text: `a snapshot failed (error: ${error})` }];
+    const audit: ClusterAudit = {
+      credentials: new Map(),
+      errors: new Map(),
+      checks: new Map([[asNodeId('n3'), { errors, names: [], problems: [] }]]),
+    };
+    for (const part of [
+      examine(cluster),
+      reportOnMembers(cluster, audit),
+      listRecentErrors(cluster, audit),
+      describeFatalErrors(cluster),
+    ]) {
+      expect(JSON.stringify(part)).toContain('/data/snap/');
+      expect(JSON.stringify(part)).not.toMatch(/accept-data-loss|lost entries/);
+    }
+  },
+);
