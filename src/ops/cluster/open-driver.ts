@@ -39,6 +39,7 @@ import { readTokenFile } from './files/token-file.ts';
 import { loadClientOptions } from './local-client.ts';
 import { MemberRoutes } from './member-routes.ts';
 import { NativeDriver } from './native-driver.ts';
+import { askUntilJoined } from './recovery/emptied-nodes.ts';
 
 export interface OpenLocalClusterOptions {
   /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
@@ -167,7 +168,7 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const timeoutMs = options.timeoutMs ?? ATTACH_MS;
   const direct = withAdminFallback(asOperator(access.dial, adminToken), adminToken);
   const ask = (url: string): ReturnType<typeof identify> => identify(direct, { url, token, ca, timeoutMs });
-  const responses = await Promise.all(urls.map(ask));
+  const responses = await askUntilJoined(() => Promise.all(urls.map(ask)));
   const answered = responses.filter((answer) => 'id' in answer);
   const found = withoutReplaced(answered, options.readsNode);
   const failures = responses.filter((answer) => 'reason' in answer);
@@ -276,6 +277,7 @@ interface NodeIdentity {
   readonly cluster: string;
   readonly clusterId: string | undefined;
   readonly configuredId: string | undefined;
+  readonly isEmpty: boolean;
   readonly halted: MemberStatus['halted'];
   readonly life: string | undefined;
   readonly limitedToken: NamedRules | undefined;
@@ -319,6 +321,7 @@ async function identify(
         cluster: status.cluster,
         clusterId: connection.clusterId,
         configuredId,
+        isEmpty: status.lastIndex === 0,
         halted: status.halted,
         life: status.life,
         members,

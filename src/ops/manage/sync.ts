@@ -11,6 +11,7 @@ import { readConnectionConfig } from '../cluster/files/operator-folder.ts';
 import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
+import { StatusLine } from '../terminal/status-line.ts';
 
 export async function runSync({ io, globals, args, flags }: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
@@ -19,9 +20,11 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
   if (flags.offline && urls.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out --url' });
   if (urls.some((url) => !url.startsWith('wss://')))
     throw new UsageError("sync sends the folder's tokens only over TLS", { next: 'write --url wss://HOST:PORT' });
+  const contact = args[0] === undefined ? null : parseContact(args[0]);
+  const progress = new StatusLine(io.err, globals.quiet || globals.json);
   const live = flags.offline
     ? { access: await readConnectionConfig(dir), runningClusterId: undefined, statuses: [] }
-    : await readLiveAccess(dir, args[0] === undefined ? null : parseContact(args[0]), urls);
+    : await readLiveAccess(dir, contact, urls, (text) => progress.show(text)).finally(() => progress.end());
   const learners = live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
   const { access, notes, write } = await planFolderUpdate(dir, live.access, {
     copiesTokens: true,

@@ -16,6 +16,7 @@ import {
   readConnectionConfig,
   readOperatorFile,
 } from '../files/operator-folder.ts';
+import { askUntilJoined } from '../recovery/emptied-nodes.ts';
 
 const REQUEST_MS = 3_000;
 const ELECTION_WAIT_MS = 15_000;
@@ -39,6 +40,7 @@ export interface LiveAccess {
 interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
   readonly url: string;
   readonly status: MemberStatus;
+  readonly isEmpty: boolean;
   /** The id that node.json keeps after a restore or a recovery over the network. */
   readonly configuredId?: string | undefined;
 }
@@ -52,17 +54,22 @@ export async function readLiveAccess(
   dir: string,
   from: ClusterChoice = null,
   tunnels: readonly string[] = [],
+  onWait: (text: string) => void = () => {},
 ): Promise<LiveAccess> {
   const access = await readConnectionConfig(dir);
   const listed = access.members.map(({ url }) => url);
   const urls = from !== null && 'url' in from && from.url !== null ? [from.url, ...listed] : listed;
   let responses: readonly NodeResponse[] = [];
   const findLeader = async (): Promise<NodeResponse | null> => {
-    responses = selectCluster(dir, await survey(dir, [...tunnels, ...urls], access), from);
+    responses = selectCluster(dir, await askUntilJoined(() => survey(dir, [...tunnels, ...urls], access)), from);
     const [leader] = responses.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
     return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, urls) };
   };
-  const leader = await poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
+  const awaitLeader = (): Promise<NodeResponse | null> => {
+    onWait(`waiting up to ${ELECTION_WAIT_MS / 1_000} s for a leader to answer`);
+    return poll(findLeader, { timeoutMs: ELECTION_WAIT_MS, intervalMs: RETRY_MS });
+  };
+  const leader = (await findLeader()) ?? (await awaitLeader());
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
   // A relay does not pass on a peer token.
   const direct = [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ?? leader;
@@ -133,6 +140,7 @@ async function queryNode(dir: string, url: string, access: ConnectionConfig): Pr
     return {
       url,
       status,
+      isEmpty: status.lastIndex === 0,
       clusterId,
       configuredId: listed.configuredId,
       members: members.map((member) => ({ id: member.id, url: member.url })),
