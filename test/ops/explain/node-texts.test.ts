@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { realClock } from '../../../src/base/clock.ts';
 import { toPublishedEvent } from '../../../src/ops/cluster/driver.ts';
 import {
   actionTypeOf,
@@ -114,7 +115,7 @@ it.each([
       peerCertificates: true,
       log: () => {},
     },
-    { now: () => 0 },
+    realClock,
   );
   const peer = { [HEADERS.cluster]: 'own', [HEADERS.node]: 'n2', [HEADERS.target]: 'n1', ...change };
   const socket = { remoteAddress: '::1', authorized: true, getPeerCertificate: () => ({ subjectaltname: 'DNS:n2' }) };
