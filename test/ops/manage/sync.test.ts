@@ -36,7 +36,21 @@ it('says once that it waits for a leader, and continues when there is one', asyn
   expect(await syncing).toMatchObject({ exit: 0, err: 'waiting up to 15 s for a leader to answer\n' });
 });
 
-it.each([['sync'], ['get', 'a']])('lets %s wait for an emptied node to join the restored cluster', async (...argv) => {
+async function succeedBesideEmptiedNode(...argv: string[]): Promise<void> {
+  await stopAll();
+  rmSync(join(dir, 'n3/data'), { recursive: true });
+  const mayDial = Promise.withResolvers<void>();
+  await start(['n1', 'n2', 'n3'], mayDial.promise);
+  // n3 keeps the id of its node.json until the command has asked every node.
+  const close = vi.spyOn(RpcSocket.prototype, 'close').mockClear();
+  const running = run(...argv);
+  await expect.poll(() => close.mock.calls.length).toBeGreaterThanOrEqual(3);
+  mayDial.resolve();
+  const { err, exit } = await running;
+  expect(exit, err).toBe(0);
+}
+
+it('waits for an emptied node to join the restored cluster, as other commands do', async () => {
   const backup = join(dir, 'backup');
   await start(['n1', 'n2', 'n3']);
   for (const line of [
@@ -46,15 +60,6 @@ it.each([['sync'], ['get', 'a']])('lets %s wait for an emptied node to join the 
     ['restore', backup, '--live', '--yes'],
   ])
     await succeed(...line, '--cluster', dir);
-  await stopAll();
-  rmSync(join(dir, 'n3/data'), { recursive: true });
-  const mayDial = Promise.withResolvers<void>();
-  await start(['n1', 'n2', 'n3'], mayDial.promise);
-  // n3 keeps the id of its node.json until the command has asked every node.
-  const close = vi.spyOn(RpcSocket.prototype, 'close');
-  const running = run(...argv);
-  await expect.poll(() => close.mock.calls.length).toBeGreaterThanOrEqual(3);
-  mayDial.resolve();
-  const { err, exit } = await running;
-  expect(exit, err).toBe(0);
+  await succeedBesideEmptiedNode('sync');
+  await succeedBesideEmptiedNode('get', 'a');
 });

@@ -90,7 +90,9 @@ describe('a copy of a member', () => {
     await stop('n3', 'old');
     await start('old');
     // The leader tries the old address too, and gives no leave to refill there.
-    await reaches('n1', { links: [{ peer: 'n2' }, { peer: 'n3', failure: expect.stringContaining('n3 does not serve') }] });
+    await reaches('n1', {
+      links: [{ peer: 'n2' }, { peer: 'n3', failure: expect.stringContaining('n3 does not serve'), failureKind: 'halted' }],
+    });
     await stop('n2');
     await expect(call('n1', 'kv.put', { key: 'lost', value: '', deadlineMs: 700 })).rejects.toThrow();
     expect(await status('old')).toMatchObject({ halted: { cause: 'older-disk', address: urlOf('n3') } });
