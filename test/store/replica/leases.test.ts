@@ -163,7 +163,7 @@ describe('whatever happens to the members', () => {
       const holders = [await leaseWithKey(world), await leaseWithKey(world)].map((lease) => new LeaseHolder(world, lease));
       let relied = 0;
       for (let step = 0; step < 300; step += 1) {
-        const id = world.members[random.integer(0, 2)]?.id ?? (await world.elect());
+        const id = world.members[random.integer(0, 3)]?.id ?? (await world.elect());
         injectFault(world, id, random);
         for (const holder of holders) if (step < 200 && random.next() < 0.7) holder.keepAlive();
         for (let ms = 0; ms < 100; ms += 10) {
