@@ -242,6 +242,7 @@ export interface LinearizabilityStatus {
 }
 
 export interface SafetyChecks {
+  /** The invariants. Recordings and the reports of torture store them under this name. */
   readonly promises: readonly InvariantCheckResult[];
   readonly coverage: ComparedLogRange;
   readonly traffic: LinearizabilityStatus;

@@ -40,8 +40,8 @@ export interface AppliedCommandResult {
 
 const NO_WRITES: ReadonlyMap<string, TransactionWrite> = new Map();
 /**
- * The result of an invalid command: no change, and an unknown outcome for its client. Only a bug could write such a command to the
- * log. It does not fail an assertion, because that would stop all replicas, again after each restart.
+ * The result of an invalid command. It changes nothing, and its client takes an expired session for an unknown outcome. Only a bug
+ * could write such a command to the log. An assertion would stop all replicas, again after each restart.
  */
 const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
 
@@ -107,6 +107,7 @@ export class KvMachine extends KvReader {
 
   #write(command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
     switch (command.type) {
+      // A put with a lease is logged as a transaction.
       case 'put': {
         const changes = this.#state.put(command.key, command.value, origin);
         return { reply: { type: 'put', revision: this.revision }, changes };

@@ -106,7 +106,7 @@ export function replicaStatus(
     leases,
     tail: { first, terms: replica.terms(first, core.lastIndex) },
     checkpoints: replica.gauges.checkpoints(),
-    ...(replica.states.divergence === null ? {} : { divergence: replica.states.divergence }),
+    ...(replica.stateExchange.divergence === null ? {} : { divergence: replica.stateExchange.divergence }),
     ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
     queues: replica.gauges.queues(),
     ...(replica.gauges.isSnapshotOverdue && { isSnapshotOverdue: true }),

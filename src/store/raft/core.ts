@@ -213,6 +213,7 @@ export class RaftCore {
     }
     // A new term or vote has reached the disk. The election timeout starts again, since the other voters must write theirs too.
     if (durability.hardState !== hardState && leaderHint === null) timer.allowForDisks(now, now - (oldestHandedAt ?? now));
+    // A full disk still stores the term and the vote, so the role hears of a refused write too.
     this.#role.onPersisted();
   }
 

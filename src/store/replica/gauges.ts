@@ -1,9 +1,11 @@
 /** The figures of a replica that a node's status reports. No decision of the replica depends on them. */
 
+import type { Millis } from '../../base/brand.ts';
+import type { RaftCore } from '../raft/core.ts';
 import type { ReplicaAppliedState, StoreCounts } from './applied-state.ts';
 import type { StateHashCheckpoint } from './checkpoints.ts';
 import type { ClientCalls } from './client-calls.ts';
-import type { CommitWait } from './commit-wait.ts';
+import { CommitWait } from './commit-wait.ts';
 import type { Persister } from './persister.ts';
 import type { ReplicaClock } from './ports.ts';
 import type { Snapshotter } from './snapshotter.ts';
@@ -14,14 +16,18 @@ export interface GaugedParts {
   readonly calls: ClientCalls;
   readonly persister: Persister;
   readonly snapshotter: Snapshotter;
-  readonly commitWait: CommitWait;
 }
 
 export class ReplicaGauges {
   readonly #parts: GaugedParts;
+  readonly #commitWait = new CommitWait();
 
   constructor(parts: GaugedParts) {
     this.#parts = parts;
+  }
+
+  noteCommits(core: RaftCore, now: Millis): void {
+    this.#commitWait.update(core, now);
   }
 
   get appliedCounts(): StoreCounts {
@@ -49,8 +55,8 @@ export class ReplicaGauges {
 
   /** How long the log has waited for the disk, and for a commit. */
   waits(): { readonly diskMs: number; readonly commitMs: number } {
-    const { clock, commitWait, persister } = this.#parts;
+    const { clock, persister } = this.#parts;
     const now = clock.now();
-    return { diskMs: now - (persister.waitingSince ?? now), commitMs: now - (commitWait.since ?? now) };
+    return { diskMs: now - (persister.waitingSince ?? now), commitMs: now - (this.#commitWait.since ?? now) };
   }
 }

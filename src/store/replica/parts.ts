@@ -5,7 +5,6 @@ import type { RaftCore } from '../raft/core.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
 import { ClientCalls } from './client-calls.ts';
-import { CommitWait } from './commit-wait.ts';
 import { createReplicaRaftCore } from './create-core.ts';
 import { EntryGate } from './entry-gate.ts';
 import { allTakeHistory } from './feature-use.ts';
@@ -41,11 +40,10 @@ export interface ReplicaParts {
   readonly peers: ReplicaPeers;
   readonly transport: RaftTransport;
   readonly entryGate: EntryGate;
-  readonly states: StateExchange;
+  readonly stateExchange: StateExchange;
   readonly persister: Persister;
   readonly snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
-  readonly commitWait: CommitWait;
   readonly gauges: ReplicaGauges;
 }
 
@@ -107,15 +105,14 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
       if (index <= state.index) snapshotter.replaceLog();
     },
   });
-  const states = new StateExchange(options, state, { status, termAt: (index) => core.termAt(index) }, () => {
+  const stateExchange = new StateExchange(options, state, { status, termAt: (index) => core.termAt(index) }, () => {
     accept({ type: 'state-diverged' });
     calls.failAll('NOT_LEADER');
   });
-  states.begin(recovered.snapshot?.snapshot.time ?? null);
-  const peers = new ReplicaPeers({ core, states, progress: state.progress, tracer, status, accept });
+  stateExchange.begin(recovered.snapshot?.snapshot.time ?? null);
+  const peers = new ReplicaPeers({ core, stateExchange, progress: state.progress, tracer, status, accept });
 
-  const commitWait = new CommitWait();
-  const gauges = new ReplicaGauges({ clock, state, calls, persister, snapshotter, commitWait });
+  const gauges = new ReplicaGauges({ clock, state, calls, persister, snapshotter });
   return {
     core,
     status,
@@ -126,11 +123,10 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     peers,
     transport,
     entryGate,
-    states,
+    stateExchange,
     persister,
     snapshotter,
     fullDisk,
-    commitWait,
     gauges,
   };
 }

@@ -11,7 +11,7 @@ import type { MessageObserver } from './trace.ts';
 
 export interface PeerParts {
   readonly core: RaftCore;
-  readonly states: StateExchange;
+  readonly stateExchange: StateExchange;
   readonly progress: CatchUp;
   readonly tracer: MessageObserver | undefined;
   readonly status: () => RaftStatus;
@@ -30,7 +30,7 @@ export class ReplicaPeers {
     if (message.type === 'append-request') this.#parts.progress.leaderCommitted(message.commit);
     if (message.type === 'state-hash') {
       this.#parts.tracer?.receiving(message, this.#parts.status)?.('accepted');
-      this.#parts.states.received(message);
+      this.#parts.stateExchange.received(message);
     } else this.#parts.accept({ type: 'message', message });
   }
 
@@ -40,7 +40,7 @@ export class ReplicaPeers {
 
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
   onMembers(peer: NodeId, list: VoterList | null): void {
-    if (list !== null && this.#parts.core.isOutgrownBy(peer, list)) this.#parts.states.forkedFrom(peer);
+    if (list !== null && this.#parts.core.isOutgrownBy(peer, list)) this.#parts.stateExchange.forkedFrom(peer);
     this.#parts.accept({ type: 'peer-members', peer, list });
   }
 

@@ -5,7 +5,8 @@
  * arrives between two turns is one batch. Begin with `#turn`; its steps follow it in their order. parts.ts creates the parts.
  *
  * A write is acknowledged when its entry is applied, in `#applyCommitted`. The core commits an entry only after a majority has
- * synced it, and the leader counts itself only after its own sync. If a write to the disk fails, `#fatal` ends the member.
+ * synced it, and the leader counts itself only after its own sync. If a write to the disk fails, `#fatal` ends the member. A full
+ * disk is not fatal: the core gets `no-room`, and keeps the entries until there is room.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -37,7 +38,7 @@ export class Replica {
   readonly leases: LeaseKeeper;
   readonly fullDisk: FullDiskHandler;
   /** Compares this member's state with that of the other members, to detect a damaged one. */
-  readonly states: StateExchange;
+  readonly stateExchange: StateExchange;
   readonly gauges: ReplicaGauges;
   /** Why peers refuse this member's disk at present; null if none does. While it is set, the member refuses calls. */
   suspension: Halt | null = null;
@@ -69,7 +70,7 @@ export class Replica {
     this.members = this.#parts.members;
     this.leases = this.#parts.leases;
     this.fullDisk = this.#parts.fullDisk;
-    this.states = this.#parts.states;
+    this.stateExchange = this.#parts.stateExchange;
     this.gauges = this.#parts.gauges;
     this.#announcedRevision = this.machine.revision;
     if (options.halted !== undefined) this.#withdraw(options.halted);
@@ -77,7 +78,7 @@ export class Replica {
   }
 
   #turn(): void {
-    const { calls, commitWait, core, leases, members, persister, state } = this.#parts;
+    const { calls, core, gauges, leases, members, persister, state } = this.#parts;
     const now = this.#options.clock.now();
     const committedBefore = core.commitIndex;
 
@@ -94,9 +95,10 @@ export class Replica {
     leases.turn(now);
 
     // 4. The core's effects are executed: messages and disk writes first, then committed entries and replies.
+    // Committed entries stay in the core while the store has enough to apply.
     while (core.hasReady(state.takesCommitted)) this.#execute(core.ready(state.takesCommitted), now);
     if (this.#halted === null && core.commitIndex > committedBefore) this.#options.onCommit?.();
-    commitWait.update(core, now);
+    gauges.noteCommits(core, now);
     this.#applyCommitted();
     if (!state.hasUnfinishedEntry) this.#serveReaders();
 
@@ -139,6 +141,7 @@ export class Replica {
   #sendAndStore(ready: RaftReady, now: Millis): void {
     const { entryGate, persister, snapshotter, transport } = this.#parts;
     // These messages do not depend on the disk. They are sent now, so that the other members can work while this turn continues.
+    // The gate holds back entries that a member of an older release could not read.
     for (const message of ready.messages) transport.send(entryGate.filter(message));
     if (ready.messages.length > 0) transport.flush?.();
     for (const piece of ready.piecesToSend) snapshotter.sendPiece(piece);
@@ -148,32 +151,32 @@ export class Replica {
   }
 
   #installSnapshot(snapshot: StoredSnapshot): void {
-    const { calls, snapshotter, state, states } = this.#parts;
+    const { calls, snapshotter, state, stateExchange } = this.#parts;
     const machine = snapshotter.restored(snapshot);
     assert(machine !== null, 'a snapshot is installed once its state is there', () => snapshot.last);
     state.install(snapshot, machine);
-    states.restored(snapshot.time);
+    stateExchange.restored(snapshot.time);
     calls.pending.skippedTo(snapshot.last.index);
   }
 
   #onEvent(event: RaftEvent): void {
-    const { calls, fullDisk, leases, states } = this.#parts;
+    const { calls, fullDisk, leases, stateExchange } = this.#parts;
     if (event.type === 'role') {
       this.#followsLeader = event.role === 'follower' && event.leader !== null;
       leases.setLeadership(event.role === 'leader' ? event.term : null);
       if (event.role !== 'leader') calls.leadershipLost();
     }
-    if (this.#halted === null) states.happened(event);
+    if (this.#halted === null) stateExchange.happened(event);
     if (event.type === 'role' && event.role === 'leader') fullDisk.watchLeadership();
     this.#options.onEvent(event);
   }
 
   /** Applies as many committed entries to the store as one turn allows. */
   #applyCommitted(): void {
-    const { calls, core, leases, members, snapshotter, state, states } = this.#parts;
+    const { calls, core, leases, members, snapshotter, state, stateExchange } = this.#parts;
     state.applySome((entry, replies) => {
       snapshotter.applied(entry, replies.length);
-      states.applied(entry, state.hash);
+      stateExchange.applied(entry, state.hash);
       // This acknowledges the entry's writes to their clients.
       calls.pending.applied(entry, replies);
       members.applied(entry);
@@ -181,7 +184,7 @@ export class Replica {
       leases.applied(entry.term, replies[0] ?? null);
     });
     requireUsedFeatures(core, state.machine);
-    if (this.#halted === null) states.afterTurn(state.progress.isFarBehind);
+    if (this.#halted === null) stateExchange.afterTurn(state.progress.isFarBehind);
   }
 
   /** Answers the reads whose index is applied, and tells the watches of a new revision. */
@@ -302,9 +305,15 @@ export class Replica {
   }
 
   get notServing(): NotServing | null {
-    const { states, suspension } = this;
+    const { stateExchange, suspension } = this;
     const { id } = this.#options;
-    return findNotServing({ id, halt: this.#halted, suspension, divergence: states.divergence, isStopping: this.#stopped });
+    return findNotServing({
+      id,
+      halt: this.#halted,
+      suspension,
+      divergence: stateExchange.divergence,
+      isStopping: this.#stopped,
+    });
   }
 
   // How a member ends.
@@ -367,8 +376,8 @@ export class Replica {
 
   /** Writes that are not in the log yet fail with `error`. The others may still be committed, and fail with UNKNOWN_OUTCOME. */
   #endWork(error: ErrorKind): void {
-    const { calls, fullDisk, persister, snapshotter, states } = this.#parts;
-    for (const part of [fullDisk, snapshotter, persister, states]) part.stop();
+    const { calls, fullDisk, persister, snapshotter, stateExchange } = this.#parts;
+    for (const part of [fullDisk, snapshotter, persister, stateExchange]) part.stop();
     calls.stop(error);
   }
 }

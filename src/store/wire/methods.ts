@@ -473,7 +473,7 @@ export const RPC_METHODS = {
     result: null,
     role: 'server',
     summary:
-      'The life of the cluster, sent once to a client whose handshake has the header `x-raftkv-life: none`. With a life in that header, a node of another life refuses calls on keys and leases.',
+      'The life of the cluster: an id that changes when all members start with empty disks. It is sent once to a client whose handshake has the header `x-raftkv-life: none`. With a life in that header, a node of another life refuses calls on keys and leases.',
     errors: [],
   }),
   'kv.event': method({

@@ -36,7 +36,7 @@ async function settled(
   return { world, leader, followers: world.members.map(({ id }) => id).filter((id) => id !== leader) };
 }
 
-const stopped = (world: SimReplicas, id: NodeId) => world.replica(id).states.divergence?.stopped === true;
+const stopped = (world: SimReplicas, id: NodeId) => world.replica(id).stateExchange.divergence?.stopped === true;
 
 const readHere = async (world: SimReplicas, id: NodeId) => {
   const result = world.read(id, 5_000, 'here');
@@ -53,12 +53,12 @@ describe('a replica whose state differs from the majority', () => {
     await world.run(1_000);
     await write(world, leader, 'second');
     await world.until('it stops', () => stopped(world, odd), 1_500);
-    expect(world.replica(odd).states.divergence?.from.toSorted()).toEqual([leader, even].toSorted());
+    expect(world.replica(odd).stateExchange.divergence?.from.toSorted()).toEqual([leader, even].toSorted());
     expect(await readHere(world, odd)).toEqual({ ok: false, error: 'NOT_LEADER' });
     expect(await readHere(world, even)).toEqual({ ok: true });
     await write(world, leader, 'third');
     await world.run(10_000);
-    expect([leader, even].map((id) => world.replica(id).states.divergence)).toEqual([null, null]);
+    expect([leader, even].map((id) => world.replica(id).stateExchange.divergence)).toEqual([null, null]);
   });
 
   it('is told apart by its sessions alone', async () => {
@@ -138,7 +138,7 @@ describe('replicas that differ without a majority on either side', () => {
     const all = world.members.map(({ id }) => id);
     const even = all.filter((id) => !odd.includes(id));
     for (const id of all) {
-      const { stopped: isStopped, from } = world.replica(id).states.divergence ?? {};
+      const { stopped: isStopped, from } = world.replica(id).stateExchange.divergence ?? {};
       expect([isStopped, from]).toEqual([false, odd.includes(id) ? even : odd.toSorted()]);
     }
     expect(world.leader()).toBe(leader);
@@ -150,10 +150,10 @@ describe('replicas that differ without a majority on either side', () => {
     damage(world, odd);
     await world.run(10_000);
     await write(world, leader, 'second');
-    await world.until('both say so', () => [leader, odd].every((id) => world.replica(id).states.divergence !== null));
+    await world.until('both say so', () => [leader, odd].every((id) => world.replica(id).stateExchange.divergence !== null));
     world.member(odd).crash();
     await world.start(odd);
-    await world.until('both are fine', () => [leader, odd].every((id) => world.replica(id).states.divergence === null));
+    await world.until('both are fine', () => [leader, odd].every((id) => world.replica(id).stateExchange.divergence === null));
   });
 
   it('are decided when the third comes', async () => {
@@ -162,10 +162,12 @@ describe('replicas that differ without a majority on either side', () => {
     world.member(away).crash();
     damage(world, odd);
     await write(world, leader, 'second');
-    await world.until('both say so', () => [leader, odd].every((id) => world.replica(id).states.divergence?.stopped === false));
+    await world.until('both say so', () =>
+      [leader, odd].every((id) => world.replica(id).stateExchange.divergence?.stopped === false),
+    );
     await world.start(away);
     await world.until('it stops', () => stopped(world, odd), 12_000);
-    await world.until('the leader is fine', () => world.replica(leader).states.divergence === null, 12_000);
+    await world.until('the leader is fine', () => world.replica(leader).stateExchange.divergence === null, 12_000);
   });
 });
 

@@ -394,7 +394,7 @@ export class DiskGuard implements DiskGate {
 
   #refill(): void {
     // A person must look at diverged data first.
-    if (this.#isRefilling || this.#replica.states.isStopped) return;
+    if (this.#isRefilling || this.#replica.stateExchange.isStopped) return;
     // With an empty disk, a node whose files name no other member would lead alone.
     if (this.#options.loaded.config.members.length === 1) return;
     this.#isRefilling = true;

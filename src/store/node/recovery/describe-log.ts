@@ -31,8 +31,8 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
   };
 }
 
-function conditionOf({ disk, halted, log, states, suspension }: Replica): RecoveryState['disk'] {
-  if (states.isStopped) return 'diverged';
+function conditionOf({ disk, halted, log, stateExchange, suspension }: Replica): RecoveryState['disk'] {
+  if (stateExchange.isStopped) return 'diverged';
   if (log.lastIndex === 0) return 'empty';
   const isTrusted = suspension === null && (halted === null || halted.recovery === 'left-cluster');
   return disk.state === 'whole' && isTrusted ? 'whole' : 'damaged';
