@@ -71,6 +71,8 @@ export default defineConfig({
       ['./test/support/plain-line-reporter.ts', { note: IS_SHORT_RUN ? LEFT_OUT_NOTE : '' }],
     ],
     sequence: IS_SHUFFLED ? {} : { sequencer: FileOrder },
+    // Counting slows the code down, so a test with a bound on time may fail. That must not cost the report.
+    coverage: { include: ['src/**/*.{ts,tsx}'], reporter: ['text-summary', 'html', 'json'], reportOnFailure: true },
     projects: [
       {
         test: {
