@@ -1,18 +1,14 @@
 import { expect, it } from 'vitest';
-import { createSeededRandom } from '../../src/base/random.ts';
-import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import { clientMachine, simCluster } from '../support/sim-cluster.ts';
 
 it('finds a node soon after a power failure in which its answer about its role was lost', async () => {
-  const random = createSeededRandom(1);
-  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
-  const cluster = new SimCluster({ random, ...timing, nodes: 1, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const cluster = simCluster({ nodes: 1, valuesRepeat: true });
   cluster.start();
   await cluster.until(() => cluster.hasLeader(), 5_000);
   const node = cluster.leader() ?? expect.fail('there is no leader');
 
   let heal: (() => void) | undefined;
-  const kv = new ClientMachine(cluster, 'client', random.fork('client')).connect((_node, send) => (method, ...rest) => {
+  const kv = clientMachine(cluster).connect((_node, send) => (method, ...rest) => {
     if (method === 'node.role') heal ??= cluster.network.sever(node.id, 'client');
     return send(method, ...rest);
   });

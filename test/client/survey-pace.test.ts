@@ -1,15 +1,11 @@
 import { expect, it } from 'vitest';
-import { createSeededRandom } from '../../src/base/random.ts';
-import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import { clientMachine, simCluster } from '../support/sim-cluster.ts';
 
 /** Three simulated nodes, and a client whose put waits while the leader and one follower are down for `outageMs`. */
 async function waitOutOutage(outageMs: number) {
-  const random = createSeededRandom(1);
-  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
-  const cluster = new SimCluster({ random, ...timing, nodes: 3, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const cluster = simCluster({ valuesRepeat: true });
   let questions = 0;
-  const kv = new ClientMachine(cluster, 'client', random.fork('client')).connect((_node, send) => (method, ...rest) => {
+  const kv = clientMachine(cluster).connect((_node, send) => (method, ...rest) => {
     if (method === 'node.role') questions += 1;
     return send(method, ...rest);
   });

@@ -6,8 +6,6 @@
  * power-loss, a failing disk, `stop`) would hit the test itself, and a node that blocks the event loop blocks all others. Tests of
  * those need `testCluster`, or `moveToProcess` for one node.
  */
-import { appendFileSync } from 'node:fs';
-import { Writable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { createTestHome, type TestHome } from '../../src/cli/testing/test-home.ts';
@@ -24,11 +22,7 @@ import { completeEtcdApi } from '../../src/ops/cluster/files/etcd-api.ts';
 import { createClusterFolder, type StartClusterOptions } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { runShellLine } from '../../src/ops/shell/run-line.ts';
 import { openAnyLocalCluster } from '../../src/ops/terminal/open-local.ts';
-import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
-import { createNodeLogger } from '../../src/store/node/log/node-log.ts';
-import type { NodeStartConfirmations } from '../../src/store/node/node-context.ts';
-import { createRealHost } from '../../src/store/node/process/real-host.ts';
-import { type RunningNode, startNode } from '../../src/store/node/start-node.ts';
+import { NodeGroup } from '../support/node-group.ts';
 import { shareBetweenTests, until } from './in-home.ts';
 
 export type EmbeddedClusterOptions = Omit<StartClusterOptions, 'count' | 'engine' | 'home' | 'name'> & {
@@ -44,29 +38,18 @@ const REFRESH_MS = 2_000;
  */
 const ELECTION_MS = 3_000;
 
-/** Starts a node inside this process. The caller stops it. A fatal error of the node fails the test run. */
-export async function startEmbeddedNode(
-  configFile: string,
-  logFile: string,
-  confirmed: NodeStartConfirmations = {},
-): Promise<RunningNode> {
-  const log = new Writable({ write: (line, _encoding, done) => done(void appendFileSync(logFile, line, { mode: 0o600 })) });
-  const host = { ...createRealHost(), createLogger: (node: string) => createNodeLogger(node, log) };
-  return startNode(host, await loadNodeConfig(configFile), { ...confirmed, onFatal: (error) => void Promise.reject(error) });
-}
-
-export class EmbeddedCluster {
+export class EmbeddedCluster extends NodeGroup {
   /** `RAFTKV_HOME` for commands. The cluster's name is `default`. */
   readonly home: string;
   readonly dir: string;
   readonly token: string;
   readonly ids: readonly string[];
   readonly #removeHome: () => Promise<void>;
-  readonly #running = new Map<string, RunningNode>();
   readonly #clients: RaftKvClient[] = [];
   #driver: Promise<ClusterDriver> | null = null;
 
   private constructor(home: TestHome, dir: string, token: string, ids: readonly string[]) {
+    super({ config: (id) => clusterFilePaths.config(dir, id), log: (id) => clusterFilePaths.log(dir, id) });
     this.home = home.path;
     this.#removeHome = home.remove;
     this.dir = dir;
@@ -113,26 +96,9 @@ export class EmbeddedCluster {
     return until(async () => (await this.#refreshedDriver()).status().leader);
   }
 
-  async startNode(id: string, confirmed: NodeStartConfirmations = {}): Promise<void> {
-    const [configFile, logFile] = [clusterFilePaths.config(this.dir, id), clusterFilePaths.log(this.dir, id)];
-    this.#running.set(id, await startEmbeddedNode(configFile, logFile, confirmed));
-  }
-
-  /** Closes the node's connections and files without handing over the leadership. To its peers, that looks like a crash. */
-  async stopNode(id: string): Promise<void> {
-    const node = this.#running.get(id);
-    this.#running.delete(id);
-    await node?.stop();
-  }
-
-  /** Stops all nodes. Their data stays. */
-  async stop(): Promise<void> {
-    await Promise.all([...this.#running.keys()].map((id) => this.stopNode(id)));
-  }
-
   /** Starts the nodes that are down, ends all faults, and waits until every node has caught up. */
   async heal(): Promise<void> {
-    for (const id of this.ids) if (!this.#running.has(id)) await this.startNode(id);
+    for (const id of this.ids) if (!this.running.has(id)) await this.startNode(id);
     await this.run('fault heal');
     const healedAt = performance.now();
     await until(async () => findUnheardNode((await this.#refreshedDriver()).status(), performance.now() - healedAt) === null);

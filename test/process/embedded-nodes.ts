@@ -8,7 +8,8 @@ import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { createClusterFolder } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { createLocalClusterClient } from '../../src/ops/cluster/local-client.ts';
 import { spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
-import { type EmbeddedCluster, startEmbeddedNode } from './embedded-cluster.ts';
+import { startEmbeddedNode } from '../support/node-group.ts';
+import type { EmbeddedCluster } from './embedded-cluster.ts';
 
 /** Runs a node of the local cluster in `dir` until the test ends. */
 export async function runEmbeddedNode(dir: string, id: string): Promise<void> {

@@ -14,7 +14,7 @@ import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
 import { listVoters } from '../../src/ops/explain/connectivity.ts';
 import { parseFirstAccessToken } from '../../src/store/node/config/access-tokens.ts';
 import type { RunningNode } from '../../src/store/node/start-node.ts';
-import { startEmbeddedNode } from './embedded-cluster.ts';
+import { startEmbeddedNode } from '../support/node-group.ts';
 import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 import { createShellSite } from './shell-site.ts';

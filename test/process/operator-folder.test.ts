@@ -9,7 +9,8 @@ import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 
 import { findFreePorts, reservePorts } from '../../src/ops/cluster/files/ports.ts';
 import { changeRemoteClusterMembers } from '../../src/ops/cluster/members/remote-members.ts';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
-import { type RunningNode, startNodeInThisProcess } from '../../src/store/node/start-node.ts';
+import type { RunningNode } from '../../src/store/node/start-node.ts';
+import { startEmbeddedNode } from '../support/node-group.ts';
 import { runCommand } from './run-command.ts';
 
 /** No test starts a process, so a plain folder is enough. */
@@ -51,9 +52,7 @@ beforeEach(async () => {
   fs.rmSync(home, { recursive: true, force: true });
   // The copy must keep the modes of the private folders.
   execFileSync('cp', ['-Rp', template, home]);
-  node = await startNodeInThisProcess(await loadNodeConfig(at('n1/node.json')), {
-    onFatal: (error) => expect.fail(error.message),
-  });
+  node = await startEmbeddedNode(at('n1/node.json'));
   onTestFinished(() => node.stop());
 });
 
@@ -73,9 +72,7 @@ it('gives a new member the settings that were changed on the machine, and a port
   const [port = 0] = await findFreePorts(1);
   await node.stop();
   edit('n1/node.json', { electionMs: 900, historyChanges: 77, etcdApi: { port } });
-  node = await startNodeInThisProcess(await loadNodeConfig(at('n1/node.json')), {
-    onFatal: (error) => expect.fail(error.message),
-  });
+  node = await startEmbeddedNode(at('n1/node.json'));
   expect((await prod('doctor')).out).toContain('access.json is outdated');
   expect((await prod(`member add n2=${second}`)).out).toContain('access.json now has electionMs 900, historyChanges 77');
   const settings = { electionMs: 900, historyChanges: 77 };
@@ -145,9 +142,7 @@ it('keeps the quota of the folder while the members disagree', async () => {
   fs.cpSync(at('prod/n2'), at('n2'), { recursive: true });
   edit('n2/node.json', { quotaBytes: 6_000_000, logLevel: 'error' });
   edit('prod/access.json', { settings: { quotaBytes: 7_000_000 } });
-  const other = await startNodeInThisProcess(await loadNodeConfig(at('n2/node.json')), {
-    onFatal: (error) => expect.fail(error.message),
-  });
+  const other = await startEmbeddedNode(at('n2/node.json'));
   onTestFinished(() => other.stop());
   expect(await prod('sync')).toMatchObject(OK);
   expect(json('prod/n1/node.json').quotaBytes).toBe(7_000_000);

@@ -14,7 +14,7 @@ import { createMachineFolders } from '../../src/ops/cluster/files/machine-folder
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { CredentialWatch } from '../../src/store/node/config/credential-watch.ts';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
-import { startEmbeddedNode } from './embedded-cluster.ts';
+import { startEmbeddedNode } from '../support/node-group.ts';
 import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();

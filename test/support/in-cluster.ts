@@ -2,13 +2,13 @@ import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
 import type { ConfigDifferences } from '../../src/lab/sim/faults/differences.ts';
-import { SimCluster, type SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../src/lab/sim/machine/node-settings.ts';
 import { BATCH_FEATURE } from '../../src/store/raft/members/features.ts';
+import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
 interface World {
   readonly kv: ClusterClient;
@@ -24,15 +24,13 @@ interface World {
 
 /** Runs `test` in virtual time, on three nodes whose client has its session. */
 export async function inCluster(test: (world: World) => Promise<void>, options: Partial<SimClusterOptions> = {}): Promise<void> {
-  const random = createSeededRandom(1);
+  const random = createSeededRandom(1).fork('cluster');
   const differences: { -readonly [Name in keyof ConfigDifferences]: ConfigDifferences[Name] } = {
     timeouts: 'none',
     wrongList: null,
   };
-  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
-  const common = { nodes: 3, segmentBytes: 1_048_576, valuesRepeat: true, differences, note: () => {} };
-  const cluster = new SimCluster({ random: random.fork('cluster'), ...timing, ...common, ...options });
-  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const cluster = simCluster({ random, segmentBytes: 1_048_576, valuesRepeat: true, differences, ...options });
+  const machine = clientMachine(cluster);
   const kv = machine.connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
   const downgrade: World['downgrade'] = async (node, { losesDisk = false, lacks = BATCH_FEATURE } = {}) => {
@@ -53,17 +51,11 @@ export async function inCluster(test: (world: World) => Promise<void>, options: 
     });
     return connection.request(method, params, 1_000);
   };
-  let hasEnded = false;
-  cluster.start();
-  const ended = kv.openSession({}).then(async () => {
+  await runTest(cluster, async () => {
+    await kv.openSession({});
     await pause(200);
     const leader = cluster.leader() ?? expect.fail('there is no leader');
     const follower = [...cluster.nodes.values()].find((node) => node !== leader) ?? leader;
     await test({ kv, cluster, leader, follower, pause, downgrade, callAt });
   });
-  void Promise.allSettled([ended]).then(() => {
-    hasEnded = true;
-  });
-  expect(await cluster.queue.advance(120_000, () => hasEnded), 'the test ends').toBe(true);
-  await ended;
 }

@@ -1,13 +1,13 @@
 import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { RpcError } from '../../src/base/errors.ts';
-import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClientOptions, ClusterClient } from '../../src/client/cluster-client.ts';
-import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
+import type { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import type { SimCluster } from '../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../src/lab/sim/machine/node-settings.ts';
+import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
 export interface World {
   readonly kv: ClusterClient;
@@ -33,17 +33,15 @@ export async function onLinks(
   test: (world: World) => Promise<void>,
   { nodes = 3, roundTripMs = 20 } = {},
 ): Promise<void> {
-  const random = createSeededRandom(1);
   const distances = {
     roundTripMs,
     oneWayMs: REGIONS.map(() => REGIONS.map(() => roundTripMs / 2)),
     regions: REGIONS,
     bytesPerMs,
   };
-  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1], distances } as const;
-  const cluster = new SimCluster({ random, ...timing, nodes, segmentBytes: 262_144, valuesRepeat: true, note: () => {} });
+  const cluster = simCluster({ nodes, distances, valuesRepeat: true });
   cluster.network.frameBytesPerMs = bytesPerMs;
-  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
+  const machine = clientMachine(cluster);
   const errors: string[] = [];
   const noteError = (error: unknown): never => {
     if (error instanceof RpcError) errors.push(error.kind);
@@ -53,28 +51,15 @@ export async function onLinks(
     machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError), options);
   const kv = connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
-  let hasEnded = false;
-  cluster.start();
-  const ended = kv.openSession({}).then(async () => {
+  const run = async (): Promise<void> => {
+    await kv.openSession({});
     await pause(200);
     errors.length = 0;
     const leader = cluster.leader() ?? expect.fail('there is no leader');
-    await test({
-      kv,
-      connect,
-      machine,
-      cluster,
-      leader,
-      followers: cluster.voters.filter((node) => node !== leader),
-      pause,
-      errors,
-    });
-  });
-  void Promise.allSettled([ended]).then(() => {
-    hasEnded = true;
-  });
-  expect(await cluster.queue.advance(60_000, () => hasEnded), 'the test ends').toBe(true);
-  await ended;
+    const followers = cluster.voters.filter((node) => node !== leader);
+    await test({ kv, connect, machine, cluster, leader, followers, pause, errors });
+  };
+  await runTest(cluster, run, 60_000);
 }
 
 /** Returns a function that connects a client which can reach only this follower. */

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Millis, NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { SimCluster, type SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../src/store/fault/plan.ts';
 import { createNodeIsolationFaults } from '../../src/store/fault/presets.ts';
@@ -9,6 +9,7 @@ import type { LinearizableReadMode, RaftEvent, RaftMessage } from '../../src/sto
 import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
 import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/store/replica/pending-replies.ts';
 import type { Replica } from '../../src/store/replica/replica.ts';
+import { runUntil, simCluster } from './sim-cluster.ts';
 
 /** `outcome` is null until the replica has answered. */
 interface Answer<Outcome> {
@@ -26,12 +27,11 @@ export class SimReplicas {
   #cuts: readonly LinkFault[] = [];
 
   constructor(nodes: number, seed = 1, options: Partial<SimClusterOptions> = {}) {
-    this.cluster = new SimCluster({
+    this.cluster = simCluster({
       random: createSeededRandom(seed),
       nodes,
       latencyMs: this.#latencyMs,
       syncMs: this.#syncMs,
-      segmentBytes: 262_144,
       valuesRepeat: true,
       note: (_, what) => {
         if (typeof what !== 'string') this.delivered.set(what.type, (this.delivered.get(what.type) ?? 0) + 1);
@@ -98,7 +98,7 @@ export class SimReplicas {
 
   /** Stops at the first event after which `isDone` holds. */
   async until(what: string, isDone: () => boolean, limitMs = 20_000): Promise<void> {
-    if (!(await this.cluster.queue.advance(this.now + limitMs, isDone))) expect.fail(`not within ${limitMs} virtual ms: ${what}`);
+    await runUntil(this.cluster, what, isDone, limitMs);
   }
 
   async elect(): Promise<NodeId> {

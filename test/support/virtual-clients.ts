@@ -2,31 +2,20 @@ import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster, type SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+import type { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
+import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
 type ReplicaSettings = NonNullable<SimClusterOptions['replicaSettings']>;
 
-const LONGEST_TEST_MS = 120_000;
-
 /** A simulated node and its clients. Their calls make progress only inside `VirtualClients.run`. */
 export class VirtualClients {
-  readonly #random = createSeededRandom(1);
   readonly #cluster: SimCluster;
   readonly #machine: ClientMachine;
 
   constructor(replicaSettings: ReplicaSettings) {
-    this.#cluster = new SimCluster({
-      replicaSettings,
-      random: this.#random.fork('cluster'),
-      nodes: 1,
-      latencyMs: [0.2, 1],
-      syncMs: [0.2, 1],
-      segmentBytes: 262_144,
-      valuesRepeat: true,
-      note: () => {},
-    });
-    this.#machine = new ClientMachine(this.#cluster, 'client', this.#random.fork('client'));
+    this.#cluster = simCluster({ replicaSettings, random: createSeededRandom(1).fork('cluster'), nodes: 1, valuesRepeat: true });
+    this.#machine = clientMachine(this.#cluster);
   }
 
   /** Lets virtual time pass until `test` has ended. */
@@ -35,16 +24,8 @@ export class VirtualClients {
     settings: ReplicaSettings = {},
   ): Promise<void> {
     const world = new VirtualClients(settings);
-    const cluster = world.#cluster;
     const kv = world.connect();
-    let hasEnded = false;
-    cluster.start();
-    const ended = kv.openSession({}).then(() => test(kv, world));
-    void Promise.allSettled([ended]).then(() => {
-      hasEnded = true;
-    });
-    expect(await cluster.queue.advance(LONGEST_TEST_MS, () => hasEnded), 'the test ends').toBe(true);
-    await ended;
+    await runTest(world.#cluster, () => kv.openSession({}).then(() => test(kv, world)));
   }
 
   connect(): ClusterClient {

@@ -2,11 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { createNodeIsolationFaults } from '../../../src/store/fault/presets.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { RUNS_LONG_SEARCHES } from '../../support/search-size.ts';
+import { simCluster } from '../../support/sim-cluster.ts';
 
 const NODES = 3;
 const DOWN_MS = 60;
@@ -35,14 +36,11 @@ class Story {
   lostTail = 0;
 
   constructor({ node, steps, what, seed }: CrashPoint) {
-    this.cluster = new SimCluster({
+    this.cluster = simCluster({
       random: createSeededRandom(seed),
       nodes: NODES,
-      latencyMs: [0.2, 1],
-      syncMs: [0.2, 1],
       snapshotPolicy: SNAPSHOTS,
       segmentBytes: 8_192,
-      note: () => {},
       onDown: (_, byItself) => expect(byItself).toBe(false),
     });
     const victim = this.#node(node);

@@ -2,11 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { RUNS_FULL_SEARCHES, searchSize } from '../../support/search-size.ts';
+import { simCluster } from '../../support/sim-cluster.ts';
 
 const ANSWER_MS = 3_000;
 
@@ -15,13 +16,9 @@ class World {
   #writes = 0;
 
   constructor(seed: number, nodes: number) {
-    this.cluster = new SimCluster({
+    this.cluster = simCluster({
       random: createSeededRandom(seed),
       nodes,
-      latencyMs: [0.2, 1],
-      syncMs: [0.2, 1],
-      segmentBytes: 262_144,
-      note: () => {},
       onDown: (node, byItself) => expect([node, byItself]).toEqual([node, false]),
     });
   }

@@ -1,13 +1,14 @@
 /** Folders from `init` whose nodes run in the test's process. */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { createMachineFolders } from '../../../src/ops/cluster/files/machine-folders.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { createRealHost } from '../../../src/store/node/process/real-host.ts';
-import { type RunningNode, startNode } from '../../../src/store/node/start-node.ts';
+import type { RunningNode } from '../../../src/store/node/start-node.ts';
 import { cli } from '../../cli/fake-io.ts';
+import { startEmbeddedNode } from '../../support/node-group.ts';
 
 export async function createFolders(out: string, count: number): Promise<void> {
   const machines = (await findFreePorts(count)).map((port, i) => ({ id: `n${i + 1}`, host: '127.0.0.1', port }));
@@ -23,12 +24,10 @@ export function configure(folder: string, settings: object = {}): void {
 }
 
 /** The node dials its peers only after `mayDial` has resolved. */
-export async function startFolder(folder: string, mayDial: Promise<void> = Promise.resolve()): Promise<RunningNode> {
+export function startFolder(folder: string, mayDial: Promise<void> = Promise.resolve()): Promise<RunningNode> {
   const real = createRealHost();
   const dial: typeof real.dial = (options, take) => mayDial.then(() => real.dial(options, take));
-  return startNode({ ...real, dial, createLogger: () => () => {} }, await loadNodeConfig(join(folder, 'node.json')), {
-    onFatal: () => {},
-  });
+  return startEmbeddedNode(join(folder, 'node.json'), devNull, { host: { dial } });
 }
 
 export async function succeed(...argv: string[]): Promise<void> {

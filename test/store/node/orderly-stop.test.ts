@@ -4,11 +4,12 @@ import { sleep } from '../../../src/base/clock.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../../src/lab/sim/machine/host.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import { connectRpcSocket } from '../../../src/store/net/connect.ts';
+import { simCluster } from '../../support/sim-cluster.ts';
 
 class World {
   readonly cluster: SimCluster;
@@ -17,15 +18,7 @@ class World {
   #keys = 0;
 
   constructor(seed: number, latencyMs: number) {
-    this.cluster = new SimCluster({
-      random: createSeededRandom(seed),
-      nodes: 3,
-      latencyMs: [latencyMs / 2, latencyMs],
-      syncMs: [1, 5],
-      segmentBytes: 262_144,
-      note: () => {},
-      onDown: () => {},
-    });
+    this.cluster = simCluster({ random: createSeededRandom(seed), latencyMs: [latencyMs / 2, latencyMs], syncMs: [1, 5] });
   }
 
   get nodes(): readonly SimNode[] {

@@ -1,38 +1,33 @@
-/** Real nodes in this process, each in a folder of its own. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** Steps and checks for `ConfiguredNodes` that each have a folder of their own. */
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
 import type { NodeConnection } from '../../../src/client/connection.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { findFreePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
-import { type RunningNode, startNodeInThisProcess } from '../../../src/store/node/start-node.ts';
+import type { RunningNode } from '../../../src/store/node/start-node.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import { CLUSTER, ConfiguredNodes, tokenOf } from '../../support/configured-nodes.ts';
 
-export const CLUSTER = 'a'.repeat(32);
+export { CLUSTER, tokenOf };
 export const THREE = ['n1', 'n2', 'n3'];
-export const running = new Map<string, RunningNode>();
 export const ports = new Map<string, number>();
 const connections = new WeakMap<RunningNode, NodeConnection>();
 let spare: number[] = [];
+export let group: ConfiguredNodes;
 export let root = '';
 
-export const tokenOf = (role: string): string => role.padEnd(40, '-');
 export const eventually = <T>(check: () => T | Promise<T>): Promise<T> => vi.waitFor(check, { timeout: 20_000 });
 
 /** Gives each test of the file a folder and ports, and stops its nodes afterwards. */
 export function setUpRealNodes(): void {
   beforeEach(async () => {
-    root = mkdtempSync(join(tmpdir(), 'raftkv-identity-'));
-    for (const role of ['client', 'admin', 'peer']) writeFileSync(join(root, role), tokenOf(role), { mode: 0o600 });
+    group = new ConfiguredNodes({ config: (id) => join(id, 'node.json'), token: (role) => role });
+    root = group.folder;
     spare = [...(await findFreePorts(8))];
     ports.clear();
   });
-  afterEach(async () => {
-    await stop(...running.keys());
-    rmSync(root, { recursive: true, force: true });
-  });
+  afterEach(() => group.close());
 }
 
 export function urlOf(id: string): string {
@@ -42,27 +37,21 @@ export function urlOf(id: string): string {
 
 export function configure(id: string, ids: readonly string[], more: object = {}): void {
   const members = ids.map((member) => ({ id: member, url: urlOf(member) }));
-  const tokens = { client: '../client', admin: '../admin', peer: '../peer' };
-  const listen = { host: '127.0.0.1', port: ports.get(id) };
-  const config = { id, clusterId: CLUSTER, clusterName: 'test', listen, members, dataDir: 'data', tokens, logLevel: 'error' };
   mkdirSync(join(root, id, 'data'), { recursive: true });
-  writeFileSync(join(root, id, 'node.json'), JSON.stringify({ ...config, electionMs: 300, ...more }));
+  group.configure(id, ports.get(id), { members, dataDir: 'data', electionMs: 300, ...more });
 }
 
 export async function start(...ids: readonly string[]): Promise<void> {
-  const onFatal = (error: Error): never => expect.fail(error.stack);
-  for (const id of ids)
-    running.set(id, await startNodeInThisProcess(await loadNodeConfig(join(root, id, 'node.json')), { onFatal }));
+  for (const id of ids) await group.startNode(id);
 }
 
 export async function stop(...ids: readonly string[]): Promise<void> {
-  await Promise.all(ids.map((id) => running.get(id)?.stop()));
-  for (const id of ids) running.delete(id);
+  await Promise.all(ids.map((id) => group.stopNode(id)));
 }
 
 /** Polls reuse their connection, since a handshake costs several times as much as a call. A node closes it when it stops. */
 async function connect(id: string): Promise<NodeConnection> {
-  const node = running.get(id) ?? expect.fail(`${id} is not running`);
+  const node = group.running.get(id) ?? expect.fail(`${id} is not running`);
   const known = connections.get(node);
   if (known?.open) return known;
   const to = { url: `ws://127.0.0.1:${node.port}/`, token: tokenOf('admin'), ca: null, timeoutMs: 5_000 };
@@ -81,10 +70,10 @@ export const put = (id: string, key: string) => eventually(() => call(id, 'kv.pu
 export const has = (id: string, key: string) =>
   eventually(async () => expect(await call(id, 'kv.get', { key })).toMatchObject({ kv: { key } }));
 export const callLeader = (method: string, params: object) =>
-  Promise.any([...running.keys()].map((id) => call(id, method, params)));
+  Promise.any([...group.running.keys()].map((id) => call(id, method, params)));
 
 export async function settled(): Promise<void> {
-  for (const id of running.keys()) await reaches(id, { leader: expect.any(String), repairing: false });
+  for (const id of group.running.keys()) await reaches(id, { leader: expect.any(String), repairing: false });
 }
 
 export async function create(ids: readonly string[]): Promise<void> {

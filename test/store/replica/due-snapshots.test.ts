@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest';
-import { createSeededRandom } from '../../../src/base/random.ts';
-import { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
+import { simCluster } from '../../support/sim-cluster.ts';
 
 const PUT = { type: 'put', key: 'gauge', value: 'v' } as const;
 const ETCD_PUT: KvCommand = {
@@ -16,15 +16,9 @@ const ETCD_PUT: KvCommand = {
 };
 
 async function startCluster(): Promise<{ readonly cluster: SimCluster; readonly leader: SimNode }> {
-  const machines = { nodes: 3, latencyMs: [0.5, 1], syncMs: [0.5, 1], segmentBytes: 65_536 } as const;
+  const machines = { latencyMs: [0.5, 1], syncMs: [0.5, 1], segmentBytes: 65_536 } as const;
   const snapshotPolicy = { entries: 20, share: 0 };
-  const cluster = new SimCluster({
-    ...machines,
-    random: createSeededRandom(1),
-    snapshotPolicy,
-    valuesRepeat: true,
-    note: () => {},
-  });
+  const cluster = simCluster({ ...machines, snapshotPolicy, valuesRepeat: true });
   cluster.start();
   await cluster.pass(1_500);
   return { cluster, leader: cluster.leader() ?? expect.fail('there is no leader') };

@@ -1,15 +1,11 @@
 import { expect, it } from 'vitest';
-import { createSeededRandom } from '../../../../src/base/random.ts';
-import { ClientMachine } from '../../../../src/lab/sim/clients/client-machine.ts';
-import { SimCluster } from '../../../../src/lab/sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../../../../src/lab/sim/machine/host.ts';
+import { clientMachine, simCluster } from '../../../support/sim-cluster.ts';
 
 it('relays a connection that a firewall rejects, and ends it when its second half breaks', async () => {
-  const random = createSeededRandom(1);
-  const timing = { latencyMs: [0.2, 1], syncMs: [0.2, 1] } as const;
-  const cluster = new SimCluster({ random, ...timing, nodes: 3, segmentBytes: 262_144, note: () => {} });
-  const machine = new ClientMachine(cluster, 'client', random.fork('client'));
-  const advance = () => cluster.queue.advance(cluster.queue.now + 2_000, () => false);
+  const cluster = simCluster();
+  const machine = clientMachine(cluster);
+  const advance = () => cluster.pass(2_000);
   const settle = async <T>(work: Promise<T>) => (await Promise.all([work, advance()]))[0];
   cluster.start();
   await advance();

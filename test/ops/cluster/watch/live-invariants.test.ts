@@ -10,7 +10,7 @@ import {
   type NodeId,
 } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
-import { SimCluster } from '../../../../src/lab/sim/machine/cluster.ts';
+import type { SimCluster } from '../../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../../src/lab/sim/machine/node.ts';
 import type { InvariantCheckResult } from '../../../../src/ops/cluster/driver.ts';
 import { LiveInvariants } from '../../../../src/ops/cluster/watch/live-invariants.ts';
@@ -19,6 +19,7 @@ import { formatRaftLogRow } from '../../../../src/store/replica/log-row.ts';
 import type { LogRow, MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 import { searchSize } from '../../../support/search-size.ts';
+import { simCluster } from '../../../support/sim-cluster.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
 
@@ -252,13 +253,12 @@ async function watchSimulated(
 ): Promise<{ readonly live: LiveInvariants; readonly broken: readonly InvariantCheckResult[] }> {
   const random = createSeededRandom(seed);
   const broken: InvariantCheckResult[] = [];
-  const cluster = new SimCluster({
+  const cluster = simCluster({
     random: random.fork('cluster'),
     nodes: 5,
     latencyMs: [0.1, 12],
     syncMs: [0.1, 3],
     segmentBytes: 1_048_576,
-    note: () => {},
     valuesRepeat: true,
     onEvent: (id, event) => live.event(id, event),
     onDown: ({ id }) => live.lost(id),

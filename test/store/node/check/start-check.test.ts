@@ -14,7 +14,7 @@ import {
 import fs from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import {
@@ -31,8 +31,8 @@ import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';
 import { type LoadedNodeConfig, loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
-import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
-import { type RunningNode, startNode } from '../../../../src/store/node/start-node.ts';
+import type { RunningNode } from '../../../../src/store/node/start-node.ts';
+import { startEmbeddedNode } from '../../../support/node-group.ts';
 
 let root = '';
 let ports: readonly number[] = [];
@@ -51,7 +51,7 @@ function install({ certificate, key }: CertificateWithKey): void {
 
 async function start(id: string): Promise<LoadedNodeConfig> {
   const loaded = await loadNodeConfig(at(`${id}/node.json`));
-  node = await startNode({ ...createRealHost(), createLogger: () => () => {} }, loaded, { onFatal: () => {} });
+  node = await startEmbeddedNode(at(`${id}/node.json`), devNull);
   return loaded;
 }
 

@@ -2,23 +2,18 @@
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { FileChecker } from '../../../../src/store/node/health/file-checker.ts';
 import { HealthMonitor } from '../../../../src/store/node/health/health-monitor.ts';
 import type { NodeHost } from '../../../../src/store/node/host.ts';
-import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
-import { startNode } from '../../../../src/store/node/start-node.ts';
 import type { NeededFile } from '../../../../src/store/storage/open-log-store.ts';
-import { call, configure, eventually, put, root, running, setUpRealNodes } from '../real-nodes.ts';
+import { call, configure, eventually, group, put, root, setUpRealNodes } from '../real-nodes.ts';
 
 setUpRealNodes();
 
 async function startChecked(snapshotEntries: number) {
   configure('n1', ['n1'], { snapshotEntries });
   let needed = (): readonly NeededFile[] => [];
-  const real = createRealHost();
-  const host: NodeHost = {
-    ...real,
+  const host: Partial<NodeHost> = {
     monitorHealth: (options) => {
       needed = options.neededFiles;
       return new HealthMonitor(options, null);
@@ -32,8 +27,7 @@ async function startChecked(snapshotEntries: number) {
       onBug: () => {},
     },
   };
-  const onFatal = (error: Error): never => expect.fail(error.stack);
-  running.set('n1', await startNode(host, await loadNodeConfig(join(root, 'n1/node.json')), { onFatal }));
+  await group.startNode('n1', { host });
   await put('n1', 'first');
   const logged: unknown[] = [];
   const checker = new FileChecker(needed, (...line) => logged.push(line), { restMs: 0, pieceMs: 0, confirmMs: 0 });

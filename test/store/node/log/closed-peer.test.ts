@@ -1,8 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
-import { configure, put, root, running, setUpRealNodes, start, tokenOf } from '../real-nodes.ts';
+import { configure, group, put, root, setUpRealNodes, start, tokenOf } from '../real-nodes.ts';
 
 setUpRealNodes();
 
@@ -15,7 +14,7 @@ it('logs under its own name that it has closed the connection of a peer whose to
   await put('n1', 'key');
 
   writeFileSync(join(root, 'peer'), tokenOf('another'));
-  running.get('n1')?.replaceCredentials(await loadNodeConfig(join(root, 'n1', 'node.json')));
+  await group.reload('n1');
   const line = write.mock.calls.map(([text]) => String(text)).find((text) => text.includes('its token was removed'));
   const entry: unknown = JSON.parse(line ?? '{}');
   expect(entry).toMatchObject({ node: 'n1', role: 'peer', peer: 'n2', address: '127.0.0.1' });
