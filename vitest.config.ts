@@ -72,7 +72,8 @@ export default defineConfig({
     ],
     sequence: IS_SHUFFLED ? {} : { sequencer: FileOrder },
     // Counting slows the code down, so a test with a bound on time may fail. That must not cost the report.
-    coverage: { include: ['src/**/*.{ts,tsx}'], reporter: ['text-summary', 'html', 'json'], reportOnFailure: true },
+    // The few .tsx files are left out, since the report cannot parse them without Vite's module runner.
+    coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json'], reportOnFailure: true },
     projects: [
       {
         test: {
