@@ -104,12 +104,11 @@ export function chooseNewestHardState(
   file: string,
 ): ChosenHardStateCopy | StorageError {
   const [a, b] = [copies[0] ?? null, copies[1] ?? null];
-  if (a === null && b === null) {
+  const newer = a !== null && (b === null || a.sequence >= b.sequence) ? a : b;
+  if (newer === null) {
     const detail = 'both copies of the term and the vote are damaged or missing, so this node could vote twice';
     return new StorageError({ kind: 'vote', file, offset: null, detail });
   }
-  const newer = a !== null && (b === null || a.sequence >= b.sequence) ? a : b;
-  if (newer === null) throw new Error('unreachable');
   return { copy: newer, repair: a?.sequence !== b?.sequence };
 }
 
