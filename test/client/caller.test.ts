@@ -3,6 +3,8 @@ import { RpcError } from '../../src/base/errors.ts';
 import { Caller } from '../../src/client/caller.ts';
 import { ClientDeadline } from '../../src/client/deadline.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
+import type { RequestTap } from '../../src/lab/sim/clients/client-machine.ts';
+import { clientMachine, runTest, simCluster } from '../support/sim-cluster.ts';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -59,4 +61,18 @@ it('keeps the long pauses of a write that was often refused, although new writes
   const pauses = times.slice(6).map((time, at) => time - (times[at + 5] ?? 0));
   expect(pauses.length).toBeGreaterThan(10);
   expect(Math.min(...pauses)).toBeGreaterThanOrEqual(37);
+});
+
+it('does not repeat a write without a session whose response was lost', () => {
+  const cluster = simCluster({ nodes: 1, valuesRepeat: true });
+  const losesResponse: RequestTap = (_node, send) => async (method, params, timeoutMs) => {
+    const response = await send(method, params, timeoutMs);
+    if (method === 'kv.put') throw new RpcError('UNKNOWN_OUTCOME');
+    return response;
+  };
+  const kv = clientMachine(cluster).connect(losesResponse, { opensNoSession: true });
+  return runTest(cluster, async () => {
+    await expect(kv.put('key', 'value')).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+    expect((await kv.get('key')).kv?.version).toBe(1);
+  });
 });

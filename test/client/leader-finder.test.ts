@@ -4,7 +4,7 @@ import { LIMITS } from '../../src/base/limits.ts';
 import type { NodeConnection } from '../../src/client/connection.ts';
 import { ConnectionPool } from '../../src/client/connection-pool.ts';
 import { ClientDeadline } from '../../src/client/deadline.ts';
-import { LeaderFinder } from '../../src/client/leader-finder.ts';
+import { isSafeTokenDestination, LeaderFinder } from '../../src/client/leader-finder.ts';
 import { itInFakeTime } from '../support/fake-time.ts';
 
 const urlOf = (id: string): string => `ws://127.0.0.1:700${id.slice(1)}/`;
@@ -249,4 +249,12 @@ describe('members that have moved', () => {
     }
     expect(urls).toEqual([urlOf('n2'), movedUrl('n2'), urlOf('n2'), movedUrl('n2')]);
   });
+});
+
+it.each([
+  ['wss', 'ws', false],
+  ['wss', 'wss', true],
+  ['ws', 'wss', true],
+])('lets the token follow an announced address from %s to %s: %s', (from, to, isSafe) => {
+  expect(isSafeTokenDestination(`${to}://127.0.0.1:7002/`, `${from}://127.0.0.1:7001/`)).toBe(isSafe);
 });

@@ -2,10 +2,13 @@ import { once } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
 import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { dialNode } from '../../../src/client/dial.ts';
 import { LeaseLostError } from '../../../src/client/kept-leases.ts';
+import { ClientMachine } from '../../../src/lab/sim/clients/client-machine.ts';
 import type { FakeService } from '../../support/fake-service.ts';
+import { inCluster } from '../../support/in-cluster.ts';
 import { startStore } from '../../support/start-store.ts';
 import { VirtualClients } from '../../support/virtual-clients.ts';
 
@@ -259,3 +262,41 @@ describe('work under leadership', () => {
     expect(await election.leader()).toBeNull();
   });
 });
+
+it('grants no lock on a response that has waited in a paused process for longer than the lease', () =>
+  inCluster(async ({ kv, cluster, pause }) => {
+    const machine = new ClientMachine(cluster, 'paused', createSeededRandom(2));
+    const paused = Promise.withResolvers<void>();
+    const arrival = Promise.withResolvers<void>();
+    let hasPaused = false;
+    const slow = machine.connect((_node, send) => async (method, params, timeoutMs) => {
+      const response = await send(method, params, timeoutMs);
+      if (method !== 'kv.range' || hasPaused) return response;
+      hasPaused = true;
+      machine.simProcess.pause();
+      paused.resolve();
+      await arrival.promise;
+      return response;
+    });
+    const tried = slow.tryLock('report', { ttlMs: 2_000 });
+    await paused.promise;
+    await kv.lock('report');
+    // The process handles the response before its overdue timers.
+    arrival.resolve();
+    await pause(1);
+    machine.simProcess.resume();
+    expect(await tried).toBeNull();
+  }));
+
+it('tells a holder that its claim was deleted while its watch was broken', () =>
+  VirtualClients.run(async (kv, world) => {
+    const broken = Promise.withResolvers<never>();
+    vi.spyOn(kv, 'watch').mockReturnValueOnce({ [Symbol.asyncIterator]: () => ({ next: () => broken.promise }) } as never);
+    const lock = await kv.lock('report');
+    await kv.delete(lock.key);
+    await world.sleep(1_000);
+    expect(lock.signal.aborted).toBe(false);
+    broken.reject(new RpcError('COMPACTED'));
+    await once(lock.signal, 'abort');
+    expect(lock.signal.reason).toBeInstanceOf(LeaseLostError);
+  }));

@@ -1,8 +1,10 @@
 /** The log on a real file system. */
+import fs from 'node:fs';
 import { mkdtemp, readdir, readFile, rename, rm, stat, symlink } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import type { RaftPersistBatch } from '../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
@@ -76,6 +78,24 @@ describe('the log on a real disk', () => {
     expect(await readFile(after, 'utf8')).toBe('onetwoee');
     await expect(readFile(before)).rejects.toThrow('ENOENT');
     expect(await descriptors()).toBe(atFirst);
+  });
+
+  it('syncs a durable write itself if no descriptor is left to open the file again', async () => {
+    const file =
+      (await new Promise<DiskFile | null>((resolve) => nodeFsDisk.create(join(dir, 'file'), (_, created) => resolve(created)))) ??
+      expect.unreachable();
+    const refuse = (_path: string, _flags: number, done: ErrorFirstCallback): void => done(new Error('EMFILE'));
+    const reopen = vi.spyOn(fs, 'open').mockImplementation(refuse as never);
+    syncBuiltinESMExports();
+    onTestFinished(async () => {
+      reopen.mockRestore();
+      syncBuiltinESMExports();
+      await new Promise((resolve) => file.close(resolve));
+    });
+    const sync = vi.spyOn(file, 'sync');
+    expect(await new Promise((resolve) => file.writeDurably(Buffer.from('one'), 0, resolve))).toBeNull();
+    expect(sync).toHaveBeenCalledOnce();
+    expect(await readFile(file.path, 'utf8')).toBe('one');
   });
 
   it('keeps its files for the owner alone', async () => {

@@ -4,8 +4,14 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base
 import { createSeededRandom } from '../../../src/base/random.ts';
 import type { RaftLogStore } from '../../../src/store/replica/ports.ts';
 import { encodeDurableMark } from '../../../src/store/storage/durable-mark.ts';
+import { HARD_STATE_FILE_BYTES } from '../../../src/store/storage/hard-state.ts';
 import { CrashableMemoryDisk, createSimFileSystemError } from '../../../src/store/storage/memory/memory-disk.ts';
-import { findNextLogRecordHeader, LOG_RECORD_HEADER_BYTES, logRecordEnd } from '../../../src/store/storage/wal/record.ts';
+import {
+  findNextLogRecordHeader,
+  LOG_RECORD_HEADER_BYTES,
+  logRecordEnd,
+  seededCrc32,
+} from '../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../src/store/storage/wal/segment.ts';
 import { CLUSTER, NODE, openAmongOthers, openOn } from '../../support/log-world.ts';
 
@@ -291,5 +297,34 @@ describe('zeros ahead of the log', () => {
       disk.run();
       expect(textsIn(disk.afterProcessCrash())).toEqual(texts);
     }
+  });
+});
+
+describe('an intact file that this node must not use', () => {
+  function expectUntouchedRefusal(disk: CrashableMemoryDisk, kind: string): void {
+    const files = () => disk.paths().map((path) => [path, disk.peek(path).toString('hex')]);
+    const before = files();
+    expect(openAmongOthers(disk).error).toMatchObject({ kind });
+    expect(files()).toEqual(before);
+  }
+
+  it("is neither read nor repaired if it is another member's segment", () => {
+    const other = new CrashableMemoryDisk();
+    append(other, openOn(other, asNodeId('n2')).store ?? expect.unreachable(), 1, ['theirs']);
+    const disk = logOf([['ours']], 1);
+    disk.put(LOG, other.peek(LOG));
+    expectUntouchedRefusal(disk, 'foreign');
+  });
+
+  it.each([
+    [LOG, LOG_SEGMENT_HEADER_BYTES],
+    ['/data/meta-a', HARD_STATE_FILE_BYTES],
+  ])('is neither read nor repaired if it has a newer format: %s', (path, checkedBytes) => {
+    const disk = logOf([['ours']], 1);
+    const bytes = Buffer.from(disk.peek(path));
+    bytes.writeUInt32LE(bytes.readUInt32LE(8) + 1, 8);
+    bytes.writeUInt32LE(seededCrc32(bytes.subarray(8, checkedBytes), 0), 4);
+    disk.put(path, bytes);
+    expectUntouchedRefusal(disk, 'version');
   });
 });

@@ -258,3 +258,17 @@ describe('a start', () => {
     expect(segments(next)).toEqual(kept);
   });
 });
+
+it('keeps the entries after a received snapshot, although older entries still waited for the disk', () => {
+  const disk = new CrashableMemoryDisk();
+  const log = filled(disk, 3);
+  take(disk, log, 50, 4);
+  const reset = log.snapshots.newest ?? expect.unreachable();
+  const errors: unknown[] = [];
+  // The first batch occupies the disk, so the other two wait together.
+  for (const batch of [{ entries: [entry(4, 2)] }, { entries: [entry(5, 2)] }, { reset, entries: [entry(51, 4)] }])
+    log.store.append({ hardState: null, commit: asLogIndex(0), ...batch }, (error) => errors.push(error));
+  disk.run();
+  expect(errors).toEqual([null, null, null]);
+  expect(summary(opened(disk.afterProcessCrash()))).toEqual({ snapshot: 50, offset: 50, last: 51, damaged: false });
+});

@@ -75,6 +75,19 @@ describe.each(Object.entries(SERVICES))('an abandoned call of %s', (name, take) 
   });
 });
 
+it.each([
+  ['Lock', 'mutex: session is expired'],
+  ['Campaign', 'election: not leader'],
+] as const)('refuses a call of %s whose lease was revoked while it waited', async (method, message) => {
+  const name = `revoked${method}`;
+  const [holder, lease] = [await grant(), await grant()];
+  await SERVICES[method](name, holder);
+  const outcome = SERVICES[method](name, lease).then(() => 'granted', String);
+  await expect.poll(async () => (await etcd.call('Range', queueOf(name))).kvs, SOON).toHaveLength(2);
+  for (const ID of [lease, holder]) await etcd.call('LeaseRevoke', { ID });
+  expect(await outcome).toContain(message);
+});
+
 it('keeps the claim of lock() away from the key of a lease whose chosen id is the next number', async () => {
   const lease = await grant(BigInt(await grant()) + 2n);
   await using held = await kv.lock('collision');

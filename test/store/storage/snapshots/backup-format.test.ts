@@ -1,9 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import { bytesToText } from '../../../../src/base/byte-text.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 import type { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { SnapshotRestorer } from '../../../../src/store/kv/snapshot.ts';
+import { SnapshotChunkEncoder } from '../../../../src/store/kv/snapshot-records.ts';
 import { BackupEncoder, BackupVerifier } from '../../../../src/store/storage/snapshots/backup-format.ts';
 
 const version = { createRevision: asRevision(3), modRevision: asRevision(5), version: 2 };
@@ -39,6 +40,11 @@ describe('a backup', () => {
       [9, 30_000, ['lock']],
     ]);
     expect([description.leases, machine.usesTransactions]).toEqual([2, true]);
+  });
+
+  it('is refused if a key was lost before the checksums were computed', () => {
+    using _losesKey = vi.spyOn(SnapshotChunkEncoder.prototype, 'key').mockImplementationOnce(() => {});
+    expect(() => restored(KEYS)).toThrow('its content does not match its footer');
   });
 
   it('of plain keys can be read by release c33900a', () => {

@@ -215,6 +215,19 @@ describe('a snapshot on the disk', () => {
     }
   });
 
+  it('does not replace the previous one if it is damaged when it is read back', () => {
+    const disk = new CrashableMemoryDisk();
+    const store = storeOn(disk);
+    const previous = take(store, disk, machineOf(10), 10);
+    const names = namesIn(disk);
+    disk.fault = (operation, path) => {
+      if (operation === 'open') disk.flip(path, 200, 0);
+      return null;
+    };
+    expect(() => take(store, disk, machineOf(20), 20)).toThrow('a frame is damaged');
+    expect([store.newest, namesIn(disk)]).toEqual([previous, names]);
+  });
+
   it('is refused by another cluster', () => {
     const disk = new CrashableMemoryDisk();
     take(storeOn(disk), disk, machineOf(5), 5);
@@ -345,6 +358,14 @@ describe('a snapshot that is received', () => {
     expect(namesIn(to)).toEqual([]);
     bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
     expect(send(0, bytes.length)).toMatchObject({ next: 0, loaded: { snapshot } });
+  });
+
+  it('is not installed if its sync fails, although it can be read back', () => {
+    const { bytes, to, store, send } = pair();
+    const failure = new Error('EIO');
+    to.fault = (operation) => (operation === 'sync' ? failure : null);
+    expect(send(0, bytes.length)).toBe(failure);
+    expect([store.newest, namesIn(to)]).toEqual([null, []]);
   });
 
   it('leaves no file on a full disk, so that the next attempt can succeed', () => {
