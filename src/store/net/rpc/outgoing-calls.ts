@@ -72,10 +72,12 @@ export class OutgoingCalls {
     return { kind: 'OVERLOADED', data: this.#overloads?.refuse('unsent') ?? OVERLOADS.unsent.data };
   }
 
-  /** Completes the call to which the received response belongs. A response to an unknown call is ignored. */
-  settle(reply: JsonRpcResponse): void {
+  /** Completes the call to which the received response belongs. Returns false if the call is unknown or has timed out. */
+  settle(reply: JsonRpcResponse): boolean {
+    const isAwaited = this.#deadlines.has(reply.id as number);
     this.#client.receive(reply as JSONRPCResponse);
     if (this.#sent.delete(reply.id as number) && this.#queued.size > 0) this.#sendQueued();
+    return isAwaited;
   }
 
   /** `hasAnsweredAll`: the other end has stated that it answered every call that it ran. */

@@ -230,10 +230,10 @@ export class RpcSocket {
     const frame = parseRpcFrame(data.toString(), this.#limits.frames);
     if (frame.type === 'calls') onCalls(frame);
     else if (frame.type === 'replies') {
-      const waiting = this.#calls.size;
-      for (const reply of frame.replies) this.#calls.settle(reply);
+      let wasAwaited = false;
+      for (const reply of frame.replies) if (this.#calls.settle(reply)) wasAwaited = true;
       // Responses that come too late are no reason to stay with a node.
-      if (this.#calls.size < waiting) this.#progressAt = this.#options.clock.now();
+      if (wasAwaited) this.#progressAt = this.#options.clock.now();
     } else this.#refuseBadFrame(frame.id, frame.kind, { detail: frame.detail }, frame.fatal);
   }
 

@@ -360,6 +360,22 @@ describe('pings', () => {
   });
 });
 
+it('counts a response as progress, unless its call has timed out', async () => {
+  const { handler, release } = held();
+  const node = await serve({ slow: handler });
+  const { client, socket } = await dialWebSocket({ url: node.url, token: TOKENS.client }, (opened) => ({
+    client: new RpcSocket(opened, { role: 'server', clock: realClock, handlers: new Map(), log: () => {} }),
+    socket: opened,
+  }));
+  await expect(client.request('slow', {}, 1)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+  release();
+  await new Promise((resolve) => socket.on('message', resolve));
+  expect(client.stalledMs).toBe(Number.POSITIVE_INFINITY);
+  await client.request('slow', {});
+  expect(client.stalledMs).toBeLessThan(Number.POSITIVE_INFINITY);
+  client.terminate();
+});
+
 it('tells a client that its call is still arriving', async () => {
   const node = await serve({});
   const { client, stream } = await dialWebSocket({ url: node.url, token: TOKENS.client }, (socket) => {
