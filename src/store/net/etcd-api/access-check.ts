@@ -1,5 +1,6 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
+import type { Int64, PutRequest, RequestOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
 import type { Lease } from '../../kv/lease-table.ts';
 import type { Need, TokenLimits } from '../access/token-limits.ts';
@@ -9,7 +10,7 @@ import type { Call } from './call.ts';
 import { type EtcdError, etcdError, ownError } from './errors.ts';
 import type { LeaderRoute, Response } from './leader-route.ts';
 import { ETCD_NEEDS } from './needs.ts';
-import { isSerializable } from './requests.ts';
+import { checkRequest, isSerializable } from './requests.ts';
 
 export interface AccessCheckOptions {
   readonly service: Pick<NodeKvService, 'peek'>;
@@ -17,7 +18,7 @@ export interface AccessCheckOptions {
   readonly randomHex: (bytes: number) => string;
 }
 
-const NO_KEYS: ReadonlySet<string> = new Set();
+type Respond = (request: never) => Promise<Response>;
 
 /**
  * Checks the calls of limited tokens on etcd's port, for gRPC and the gateway. `EtcdApi` passes each call with one response
@@ -43,21 +44,39 @@ export class AccessCheck {
   async run(
     limits: TokenLimits,
     { method, request, call }: { readonly method: MethodName; readonly request: never; readonly call: Call },
-    respond: (request: never) => Promise<Response>,
+    respond: Respond,
   ): Promise<Response> {
     const needs = ETCD_NEEDS[method]?.(request);
     const readsLeases = needs?.some(([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id)));
     if (readsLeases) await this.#leader.confirm(call);
     const refusal = this.#passes(limits, method, needs) ? refuseChosenId(method, request, limits) : etcdError('denied');
     if (refusal !== null) {
+      checkRequest(method, request);
       // etcd refuses a call only after it has reached a quorum, so health checks take a refusal as proof of one.
       if (!readsLeases && !isSerializable(method, request)) await this.#leader.confirm(call);
       throw refusal;
     }
+    if (readsLeases) return this.#runWithLeases(limits, method, request, respond);
     if (method === 'LeaseGrant') return respond(this.#withOwnId(request, limits) as never);
     if (method !== 'LeaseTimeToLive') return respond(request);
     const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
     return { ...lease, keys: lease.keys?.filter((key) => limits.rights.allowsKey('read', bytesToText(key))) ?? [] } as Response;
+  }
+
+  /**
+   * A missing lease passes the check, so that the caller learns that it has expired. But another client could be granted its id
+   * before the call is applied, so the id is never passed on. The steps of locks and elections come here as transactions.
+   */
+  async #runWithLeases(limits: TokenLimits, method: MethodName, request: object, respond: Respond): Promise<Response> {
+    const isUnclaimed = (id: Int64): boolean => !limits.ownsLease(String(id)) && this.#findLease(String(id)) === undefined;
+    const replace = (put: PutRequest): PutRequest =>
+      put.lease !== 0 && isUnclaimed(put.lease) ? { ...put, lease: BigInt(limits.createLeaseId(this.#randomHex)) } : put;
+    if (method === 'Put') return respond(replace(request as PutRequest) as never);
+    if (method === 'Txn') return respond(mapPuts(request as TxnRequest, replace) as never);
+    const { ID } = request as RequestOf<'LeaseRevoke' | 'LeaseKeepAlive'>;
+    if (method === 'LeaseRevoke' && isUnclaimed(ID)) throw etcdError('lease-not-found');
+    if (method === 'LeaseKeepAlive' && isUnclaimed(ID)) return { ID, TTL: 0 } as Response;
+    return respond(request as never);
   }
 
   #withOwnId({ TTL }: RequestOf<'LeaseGrant'>, limits: TokenLimits): RequestOf<'LeaseGrant'> {
@@ -76,11 +95,19 @@ export class AccessCheck {
     }
   }
 
-  /** A missing lease counts as an empty one, since it could be granted before the call is applied. */
-  readonly #findLease = (id: string): Pick<Lease, 'alias' | 'keys'> => {
+  readonly #findLease = (id: string): Lease | undefined => {
     const { leaseIds } = this.#service.peek();
-    return leaseIds.all.get(leaseIds.find(id) ?? 0) ?? { alias: id, keys: NO_KEYS };
+    return leaseIds.all.get(leaseIds.find(id) ?? 0);
   };
+}
+
+function mapPuts({ compare, success, failure }: TxnRequest, map: (put: PutRequest) => PutRequest): TxnRequest {
+  const mapStep = (op: RequestOp): RequestOp => ({
+    ...op,
+    ...(op.request_put && { request_put: map(op.request_put) }),
+    ...(op.request_txn && { request_txn: mapPuts(op.request_txn, map) }),
+  });
+  return { compare, success: success.map(mapStep), failure: failure.map(mapStep) };
 }
 
 function refuseChosenId(method: MethodName, request: object, { name }: TokenLimits): EtcdError | null {

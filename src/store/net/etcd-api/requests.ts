@@ -188,6 +188,13 @@ function comparisonOf(compare: Compare): EtcdComparison {
   return { ...keys, result: result === 'greater' || result === 'not-equal' ? 'not-equal' : 'equal', target, operand: NEVER };
 }
 
+/** Throws if a request for keys is invalid. etcd reports that before it checks permissions. */
+export function checkRequest(method: string, request: object): void {
+  if (method === 'Range' || method === 'DeleteRange') checkedBounds(request as RangeRequest);
+  else if (method === 'Put') putOf(request as PutRequest);
+  else if (method === 'Txn') transactionOf(request as TxnRequest);
+}
+
 /** Whether a node answers the request from its own state, without a quorum. */
 export function isSerializable(method: string, request: object): boolean {
   if (method === 'Range') return (request as RangeRequest).serializable;
