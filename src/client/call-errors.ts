@@ -1,6 +1,6 @@
 /** The errors with which the client's calls end. */
 import type { Clock } from '../base/clock.ts';
-import { RpcError } from '../base/errors.ts';
+import { isTransient, RpcError } from '../base/errors.ts';
 import type { WriteRetry } from '../base/write-retry.ts';
 
 /** The `reason` of an error that the closing of the client has caused. */
@@ -80,9 +80,16 @@ export interface ErrorWithRetry<Result = unknown> extends RpcError {
 
 const finalErrors = new WeakSet<RpcError>();
 
-/** Notes the error of a `retry()`. Once that has found its session gone, no further one can succeed. */
+/** Whether a write may have been applied, and its last attempt was refused for a reason that waiting does not remove. */
+export function isLastingRefusal(error: unknown): error is RpcError {
+  return (
+    error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && error.cause instanceof RpcError && !isTransient(error.cause)
+  );
+}
+
+/** Notes the error of a `retry()`. If its session is gone or its refusal lasts, the next one would fail in the same way. */
 export function noteFailedRetry(error: unknown): unknown {
-  if (error instanceof RpcError && error.kind === 'SESSION_EXPIRED') finalErrors.add(error);
+  if (error instanceof RpcError && (error.kind === 'SESSION_EXPIRED' || isLastingRefusal(error))) finalErrors.add(error);
   return error;
 }
 
@@ -93,7 +100,7 @@ export function failInNextTurn(clock: Clock, error: unknown): Promise<never> {
 
 /**
  * Whether `error` comes from a write that may have been applied, and has the `retry()` that finishes it. It is false once a
- * `retry()` has failed for good, although the outcome may still be unknown.
+ * `retry()` has failed in a way that waiting does not fix, although the outcome may still be unknown.
  */
 export function hasRetry<Result = unknown>(error: unknown): error is ErrorWithRetry<Result> {
   return error instanceof RpcError && error.retry !== undefined && !finalErrors.has(error);

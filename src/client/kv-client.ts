@@ -182,7 +182,7 @@ export class KvClient {
    * Retries a put, delete or cas of unknown outcome, so that it is applied at most once. Resolves to null if there is none. Prefer
    * `retry()` of the write's error, which works for any write.
    * @throws ClusterError if several writes have an unknown outcome, or the write is of another kind
-   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when it never can
+   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when waiting cannot help
    */
   async retryUnknown(options: CallOptions = {}): Promise<RetriedWrite | null> {
     return this.#backend.retryUnknown?.(options) ?? null;

@@ -1,6 +1,10 @@
 import { expect, expectTypeOf, it } from 'vitest';
+import { RpcError } from '../../src/base/errors.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
 import { hasRetry } from '../../src/client/call-errors.ts';
 import type { Written } from '../../src/client/kv-types.ts';
+import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import { inCluster } from '../support/in-cluster.ts';
 import { VirtualClients } from '../support/virtual-clients.ts';
 
 it('gives TypeScript the retry() of an unknown outcome, with the type of its result', () =>
@@ -29,6 +33,39 @@ it.each(['put', 'update', 'release'] as const)('says that the retry() of a %s is
     kv.close();
     await expect(error.retry()).rejects.toMatchObject({ kind: 'SESSION_EXPIRED', data: { reason: 'client-closed' } });
     expect(await error.retry().catch(hasRetry)).toBe(false);
+  }),
+);
+
+it.each([
+  ['FORBIDDEN', false],
+  ['UNAUTHENTICATED', false],
+  ['UPGRADE_NEEDED', false],
+  ['TOO_LARGE', false],
+  ['INVALID_REQUEST', false],
+  ['STORAGE_FULL', true],
+  ['OVERLOADED', true],
+] as const)('keeps the outcome unknown if a retry gets %s, and hasRetry is %s', (kind, canRetry) =>
+  inCluster(async ({ cluster }) => {
+    let refusal: RpcError | null = null;
+    let losesReply = true;
+    const kv = new ClientMachine(cluster, 'app', createSeededRandom(1)).connect(
+      (_, send) => async (method, params, timeoutMs) => {
+        if (method === 'kv.put' && refusal !== null) throw refusal;
+        const result = await send(method, params, timeoutMs);
+        if (method !== 'kv.put' || !losesReply) return result;
+        [losesReply, refusal] = [false, new RpcError(kind)];
+        throw new RpcError('UNKNOWN_OUTCOME');
+      },
+    );
+    const soon = { deadlineMs: 200 };
+    const error = await kv.put('k', 'v', soon).catch((thrown: unknown) => thrown);
+    if (!hasRetry(error)) throw error;
+    const retried = await error.retry(soon).catch((thrown: unknown) => thrown);
+    expect(retried).toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+    expect(hasRetry(retried)).toBe(canRetry);
+    await expect(kv.retryUnknown(soon)).rejects.toMatchObject({ kind: canRetry ? 'UNKNOWN_OUTCOME' : 'SESSION_EXPIRED' });
+    refusal = null;
+    expect(await error.retry()).toMatchObject({ revision: 1 });
   }),
 );
 

@@ -8,7 +8,15 @@ import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
 import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
-import { failInNextTurn, forCaller, hasReason, noteFailedRetry, retryAfterCloseError, SUPERSEDED } from '../call-errors.ts';
+import {
+  failInNextTurn,
+  forCaller,
+  hasReason,
+  isLastingRefusal,
+  noteFailedRetry,
+  retryAfterCloseError,
+  SUPERSEDED,
+} from '../call-errors.ts';
 import type { Caller } from '../caller.ts';
 import { ClientDeadline } from '../deadline.ts';
 import type { CallOptions, RetriedWrite } from '../kv-client.ts';
@@ -129,6 +137,8 @@ export class ExactlyOnceWriter {
       const result = (await this.#retry(write, options)) as RpcMethodResult<typeof method>;
       return describeRetry(method, (params as { readonly key: string }).key, result);
     } catch (error) {
+      // Callers repeat this method until it throws SESSION_EXPIRED.
+      if (isLastingRefusal(error)) throw new RpcError('SESSION_EXPIRED', error.data, { cause: error.cause });
       throw hasReason(error, SUPERSEDED) ? new RpcError('SESSION_EXPIRED', error.data) : error;
     }
   }

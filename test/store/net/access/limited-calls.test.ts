@@ -52,6 +52,16 @@ it('lets a client write on if it may no longer fetch the result of an unanswered
     });
   }, LIMITED));
 
+it('ends a loop on hasRetry for a forbidden write whose first attempt was not answered', () =>
+  inCluster(async ({ kv, cluster, leader }) => {
+    const heal = cluster.network.sever(leader.id, 'client');
+    const error = await kv.put('forbidden', 'v', SOON).catch((thrown: unknown) => thrown);
+    heal();
+    const retried = hasRetry(error) ? error.retry() : expect.fail('the outcome is known');
+    await expect(retried).rejects.toMatchObject({ outcome: 'unknown', cause: { kind: 'FORBIDDEN' } });
+    expect(await retried.catch(hasRetry)).toBe(false);
+  }, LIMITED));
+
 it('counts the leases of a limited token for the client that was granted them or renews them', () =>
   inCluster(async ({ kv, callAt, cluster, leader }) => {
     const leasesByClient = async () => {
