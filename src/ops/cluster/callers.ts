@@ -23,7 +23,12 @@ export async function listClients(client: ClusterClient, { dir, nodes }: Cluster
     }
   };
   const lists = await Promise.all(nodes.map(ask));
-  return { clients: lists.flatMap(({ clients }) => clients).sort(byName), unlisted: lists.flatMap(({ unlisted }) => unlisted) };
+  const [newest] = nodes.flatMap(({ status }) => status ?? []).sort((one, other) => other.appliedIndex - one.appliedIndex);
+  return {
+    clients: lists.flatMap(({ clients }) => clients).sort(byName),
+    unlisted: lists.flatMap(({ unlisted }) => unlisted),
+    leases: newest?.leases,
+  };
 }
 
 /** Warns of a fault for a client that no node knows, since a mistyped name would otherwise go unnoticed. */

@@ -382,6 +382,8 @@ export interface ClientList {
   readonly clients: readonly ListedClient[];
   /** The nodes whose clients are missing. `reason` is a clause: `it is paused`. */
   readonly unlisted: readonly { readonly node: NodeId; readonly reason: string }[];
+  /** All leases of the cluster, including those whose client no node knows. Absent if no node reports the number. */
+  readonly leases?: number | undefined;
 }
 
 /** Write protection of a cluster driver. While `isOpen` is false, the driver refuses all writes and actions. */

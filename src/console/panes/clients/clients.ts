@@ -4,6 +4,7 @@ import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-w
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClientList, ClusterDriver, ListedClient } from '../../../ops/cluster/driver.ts';
 import {
+  describeLeases,
   describeUnlisted,
   formatCallRate,
   formatClientName,
@@ -109,17 +110,18 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
   if (state.moment !== null) return note('Past clients are not recorded.');
   if (list === null) return note(problem ?? 'Loading the clients');
   const clients = visibleClients(state);
-  const unlisted = describeUnlisted(list)
-    .map((text) => textRow(` ${text}`, 'warn'))
-    .slice(0, Math.floor(height / 3));
+  const footer = [
+    ...describeUnlisted(list).map((text) => textRow(` ${text}`, 'warn')),
+    ...describeLeases(list).map((text) => textRow(` ${text}`, 'dim')),
+  ].slice(0, Math.floor(height / 3));
   if (clients.length === 0)
-    return [...note(list.clients.length === 0 ? NO_CLIENTS : 'No client matches. Esc clears the filter.'), ...unlisted];
+    return [...note(list.clients.length === 0 ? NO_CLIENTS : 'No client matches. Esc clears the filter.'), ...footer];
   const names = new Set(clients.map(({ name }) => name)).size;
-  const area = { width, height: height - 1 - unlisted.length };
+  const area = { width, height: height - 1 - footer.length };
   return [
     panelTitle(`CLIENTS ${names}`, width, glyphs, filterRemark(filterOf(state, 'clients'))),
     ...listTable(clients, columnsOf(state, width), { cursor: cursorOf(state) }, area, glyphs),
-    ...unlisted,
+    ...footer,
   ];
 }
 

@@ -18,6 +18,18 @@ export const formatCallRate = ({ callsPerSecond: rate }: ListedClient): string =
 export const describeUnlisted = ({ unlisted }: ClientList): readonly string[] =>
   unlisted.map(({ node, reason }) => `The clients of ${node} are not listed: ${reason}.`);
 
+/** A node knows the client of a lease only from the calls since its start, so the rows need not add up to the total. */
+export function describeLeases({ clients, leases = 0 }: ClientList): readonly string[] {
+  if (leases === 0) return [];
+  const total = `The cluster has ${formatWithCommas(leases)} ${leases === 1 ? 'lease' : 'leases'}.`;
+  const missing = leases - clients.reduce((sum, client) => sum + client.leases, 0);
+  if (missing === 0) return [total];
+  if (missing < 0) return [`${total} A lease counts at each node that has served it.`];
+  return [
+    `${total} At least ${formatWithCommas(missing)} ${missing === 1 ? 'is' : 'are'} in no row; the command lease lists all.`,
+  ];
+}
+
 export const CLIENTS_COMMAND = defineCommand({
   name: 'clients',
   group: 'clusters',
@@ -39,6 +51,6 @@ export const CLIENTS_COMMAND = defineCommand({
     const hasAnswer = list.unlisted.length < driver.status().nodes.length;
     const withoutRows = hasAnswer ? [NO_CLIENTS] : [];
     const listed = rows.length > 0 ? alignTextColumns([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
-    return { lines: [...listed, ...describeUnlisted(list)], json: list, exit: hasAnswer ? 0 : 4 };
+    return { lines: [...listed, ...describeUnlisted(list), ...describeLeases(list)], json: list, exit: hasAnswer ? 0 : 4 };
   },
 });

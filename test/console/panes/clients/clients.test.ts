@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClientList, ClusterAction, DriverCapability } from '../../../../src/ops/cluster/driver.ts';
+import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
+import { fakeCluster } from '../../../ops/commands/fake-cluster.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 
@@ -25,6 +27,18 @@ it('lists the clients, and the menu injects a fault into the one under the curso
   expect(await session.press('j', 'f')).toContain('FAULT ON billing AT n2');
   await session.press('r');
   expect(actions).toMatchObject([{ type: 'client-link', client: 'billing', nodes: ['n2'], direction: 'replies', delayMs: null }]);
+});
+
+it.each([
+  [LIST.clients, 'The cluster has 244 leases. At least 242 are in no row'],
+  [[], 'The cluster has 244 leases. At least 244 are in no row'],
+  [LIST.clients.map((client) => ({ ...client, leases: 244 })), 'The cluster has 244 leases. A lease counts at each node'],
+])('shows the leases of the cluster beside those of the rows, as the command does (%#)', async (clients, note) => {
+  const list = async () => ({ clients, unlisted: [], leases: 244 });
+  const driver = Object.assign(fakeCluster(), { clients: list });
+  const { lines } = await runShellLine('clients', { driver, marked: [], cursor: null, signal: new AbortController().signal });
+  expect(lines.join('\n')).toContain(note);
+  expect(await new ConsoleSession({}, { ...new FakeDriver(), clients: list }).press('C')).toContain(note);
 });
 
 it('says why a cluster has no list', async () => {
