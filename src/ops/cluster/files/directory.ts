@@ -129,6 +129,17 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
   }
 }
 
+/** Also lists the members whose folders are missing, since their processes may still run. */
+export async function listNodeIds(dir: string): Promise<readonly string[] | null> {
+  const folders = await listNodeFolders(dir);
+  if (folders === null) return null;
+  const members = (await readUncheckedClusterConfig(dir).catch(() => null))?.nodes.map(({ id }) => id) ?? [];
+  return [...new Set([...folders, ...members])].sort(byNumber);
+}
+
+export const hasNodeConfig = (dir: string, id: string): boolean =>
+  existsSync(clusterFilePaths.config(dir, id)) || existsSync(clusterFilePaths.etcdConfig(dir, id));
+
 const byNumber = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
 
 /** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
-import { listClusterNames, listNodeFolders, readClusterConfig } from './directory.ts';
+import { listClusterNames, listNodeIds, readClusterConfig } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
-import { clusterDirPath, defaultClustersHome, folderHint } from './home.ts';
+import { clusterDirPath, defaultClustersHome, folderHint, formatHomeFlag } from './home.ts';
 
 export const DEFAULT_CLUSTER_NAME = 'default';
 
@@ -51,7 +51,7 @@ export async function findClusterFolder(
   which: ClusterSelector,
 ): Promise<{ readonly dir: string; readonly ids: readonly string[] }> {
   const dir = resolveClusterDir(which);
-  const ids = await listNodeFolders(dir);
+  const ids = await listNodeIds(dir);
   if (ids === null) throw new ClusterError(await unknownCluster(which));
   return { dir, ids };
 }
@@ -70,7 +70,7 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   const guess = name === DEFAULT_CLUSTER_NAME || similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
   const advice = guess + hint;
   const start = advice === '' ? ' Start one' : `${advice} Or start a new cluster`;
-  return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}`;
+  return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}${formatHomeFlag(resolveClusterDir(which))}`;
 }
 
 export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;

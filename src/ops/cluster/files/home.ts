@@ -45,5 +45,10 @@ export function cliCommandForCluster(dir: string, command: string): string {
 /** Empty if the cluster in `dir` is in the default home. */
 export function formatHomeFlag(dir: string): string {
   const home = dirname(resolve(dir));
-  return home === defaultClustersHome() ? '' : ` --home '${home}'`;
+  try {
+    if (home === defaultClustersHome()) return '';
+  } catch {
+    // The user of a container may have no home directory.
+  }
+  return ` --home '${home}'`;
 }

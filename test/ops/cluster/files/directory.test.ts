@@ -76,7 +76,7 @@ describe('the folder of a cluster', () => {
     );
     await expect(findCluster({ home, name: 'dmeo' })).rejects.toThrow('Did you mean demo? Or start a new cluster with');
     await expect(findCluster({ home: join(home, 'none') })).rejects.toThrow(
-      "no cluster 'default'. Start one with: raftkv-tui start",
+      `no cluster 'default'. Start one with: raftkv-tui start --home '${join(home, 'none')}'`,
     );
   });
 
