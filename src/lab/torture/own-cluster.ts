@@ -11,7 +11,7 @@ import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { type StartClusterOptions, startCluster } from '../../ops/cluster/launch/lifecycle.ts';
 import { nodeProgramFile, programFile } from '../../ops/cluster/processes/program.ts';
-import { deliverTokenChange } from '../../ops/manage/token.ts';
+import { deliverNewToken } from '../../ops/manage/token.ts';
 import { openAnyLocalCluster } from '../../ops/terminal/open-local.ts';
 import { addLimitedToken } from './limited-token.ts';
 
@@ -56,7 +56,7 @@ export async function startTortureCluster(
   // Nodes up to release 0.6.0 refuse the cancellations of a limited token.
   const isMixed = file.nodes.some(({ id }) => nodeProgramFile(id) !== programFile());
   const limitedToken = isEtcd || isMixed ? token : await addLimitedToken(dir);
-  if (limitedToken !== token) await deliverTokenChange({ dir, file }, limitedToken, true);
+  if (limitedToken !== token) await deliverNewToken({ dir, file }, limitedToken);
   // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
   // others.
   const ports = isEtcd ? file.nodes.map(({ port }) => port) : Object.values(file.options.etcdApi?.ports ?? {});

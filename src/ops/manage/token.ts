@@ -1,6 +1,7 @@
 /** `token` lists, adds and removes the tokens of a local cluster or of a folder created by `init`. */
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -8,9 +9,11 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import { quoteForPosixShell, quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { poll } from '../../base/wait.ts';
+import type { ClusterClient } from '../../client/cluster-client.ts';
 import { dialNode } from '../../client/dial.ts';
 import { describeRules, formatRules, type KeyRule } from '../../store/net/access/key-rights.ts';
 import { CLIENT_NAME } from '../../store/net/clients/client-name.ts';
+import type { AccessToken } from '../../store/net/handshake-authenticator.ts';
 import { parseFirstAccessToken } from '../../store/node/config/access-tokens.ts';
 import { fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { withClusterFolderLock } from '../cluster/files/control-lock.ts';
@@ -21,6 +24,7 @@ import { isPath } from '../cluster/files/home.ts';
 import { readConnectionConfig } from '../cluster/files/operator-folder.ts';
 import { createPrivateFile } from '../cluster/files/private-files.ts';
 import { loadTokenFile, saveTokenFile, TOKEN_KINDS, type TokenFile } from '../cluster/files/token-files.ts';
+import { createLocalClusterClient } from '../cluster/local-client.ts';
 import { parseChoice } from '../commands/flag.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -97,7 +101,7 @@ async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: s
       throw error;
     });
   });
-  const notes = [...(await deliverTokenChange(cluster, token, true)), ...warnOfRules(cluster, rules)];
+  const notes = [...(await deliverNewToken(cluster, token)), ...warnOfRules(cluster, rules)];
   const summary = `added the ${role} token "${name}", which may ${isLimited ? describeRules(rules) : 'read and write all keys'}`;
   const json = { name, role, rules: isLimited ? rules : null, ...(out === null ? { token } : { file: out }), notes };
   // Standard output has only the token, so that a script can capture it.
@@ -115,7 +119,7 @@ function warnOfRules({ file }: Cluster, rules: readonly KeyRule[]): readonly str
 }
 
 async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name: string): Promise<number> {
-  const { role, token } = await withClusterFolderLock(cluster.dir, async () => {
+  const removed = await withClusterFolderLock(cluster.dir, async () => {
     const [found, other] = await findTokens(cluster.dir, name, flags.role);
     if (found === undefined) throw new ClusterError(`There is no token "${name}". The command token ls lists them.`);
     const { file } = found;
@@ -127,23 +131,44 @@ async function remove({ io, globals, flags }: Invocation, cluster: Cluster, name
     await saveTokenFile(file, kept.join('\n'));
     return found;
   });
-  const notes = await deliverTokenChange(cluster, token, false);
+  const { role } = removed;
+  const notes = await deliverTokenChange(cluster, removed, false);
   await printLinesOrJson(io, globals, [`removed the ${role} token "${name}"`, ...notes], { name, role, notes });
   return 0;
 }
 
+export async function deliverNewToken(cluster: Cluster, token: string): Promise<readonly string[]> {
+  const added = (await findTokens(cluster.dir, undefined, null)).find((each) => each.token === token);
+  return added === undefined ? [] : deliverTokenChange(cluster, added, true);
+}
+
 /** Waits until the running nodes of a local cluster have loaded the change. Returns what is left to do. */
-export async function deliverTokenChange({ dir, file }: Cluster, token: string, isAdded: boolean): Promise<readonly string[]> {
+async function deliverTokenChange({ dir, file }: Cluster, token: AccessToken, isAdded: boolean): Promise<readonly string[]> {
   if (file === null)
     return [
       `The nodes do not know this yet. Next (with --offline if they are not running): raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
     ];
   const running = (await findMemberProcesses(dir, file)).filter(({ state }) => state === 'up' || state === 'paused');
+  const admin = await createLocalClusterClient(dir, file, 'admin').catch(() => null);
+  const hasLoaded = async (id: string, url: string): Promise<boolean> =>
+    (await (admin === null ? isKnown(url, token.token) : isListed(admin, id, url, token))) === isAdded;
   const loaded = await Promise.all(
-    running.map(({ url }) => poll(async () => (await isKnown(url, token)) === isAdded, { timeoutMs: RELOAD_TIMEOUT_MS })),
-  );
+    running.map(({ id, url }) => poll(() => hasLoaded(id, url), { timeoutMs: RELOAD_TIMEOUT_MS })),
+  ).finally(() => admin?.close());
   const late = running.filter((_, at) => loaded[at] === null).map(({ id }) => id);
   return late.length === 0 ? [] : [`The change is not yet in effect on ${late.join(', ')}. See doctor.`];
+}
+
+/** A node logs a refused login, and `doctor` shows it. So the token is tried only on a node that will not list its tokens. */
+async function isListed(admin: ClusterClient, id: string, url: string, token: AccessToken): Promise<boolean | null> {
+  try {
+    const listed = await admin.admin(asNodeId(id), 'node.credentials', {}, { deadlineMs: DIAL_TIMEOUT_MS, retry: false });
+    const wanted = fingerprintTokens([token])[0]?.fingerprint;
+    return [...listed.credentials, ...(listed.limitedTokens ?? [])].some(({ fingerprint }) => fingerprint === wanted);
+  } catch (error) {
+    const isRefused = error instanceof RpcError && ['METHOD_NOT_FOUND', 'UNAUTHENTICATED'].includes(error.kind);
+    return isRefused ? isKnown(url, token.token) : null;
+  }
 }
 
 /** Null if the node does not answer. */
