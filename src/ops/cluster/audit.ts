@@ -14,6 +14,7 @@ import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
+import { findMissingConfig } from './launch/lost-files.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
 const MAX_ATTEMPTS = 4;
@@ -47,6 +48,10 @@ export async function auditCluster(
   for (const { id } of cluster.nodes.filter((node) => !answering.includes(node))) {
     if (cluster.dir !== null) checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id)));
     else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile));
+  }
+  for (const [id, check] of checks) {
+    const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
+    if (missing !== null) checks.set(id, { ...check, problems: [missing] });
   }
   const found = { checks, credentials, errors, names: await resolving };
   const dir = cluster.operatorDir;

@@ -39,9 +39,7 @@ const FIRST_CONNECTION_MS = 2_000;
 const NOT_POLLED = 'it has not been asked yet';
 
 /** Finds the local process of an etcd member; null if the member was not started on this machine by this program. */
-export type EtcdMemberProcessFinder = (
-  node: NodeId,
-) => Promise<{ readonly state: NodeProcessState; readonly pid: number | null } | null>;
+export type EtcdMemberProcessFinder = (node: NodeId) => Promise<Pick<ObservedNode, 'state' | 'pid' | 'exitReason'> | null>;
 
 export interface EtcdClusterObserverOptions {
   readonly name: string;

@@ -1,6 +1,7 @@
 /** Starts, opens and controls etcd clusters whose members run as processes on this machine. */
 
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
@@ -24,6 +25,7 @@ import type { ClusterConfig } from '../cluster/files/file-schemas.ts';
 import { cliCommandForCluster } from '../cluster/files/home.ts';
 import type { LocalClusterEngine } from '../cluster/launch/engine.ts';
 import { stopAllNodes } from '../cluster/launch/lifecycle.ts';
+import { findEtcdExitReason, findFailedEtcdStarts } from '../cluster/launch/lost-files.ts';
 import { assertMajorityAvailable, findEndedNodes } from '../cluster/launch/unavailable-nodes.ts';
 import { choosePorts } from '../cluster/launch/usable-ports.ts';
 import { findNodeProcess } from '../cluster/processes/processes.ts';
@@ -61,7 +63,9 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   },
   writeConfigs: writeEtcdConfigs,
   waitForLeader: async (dir, file, { launched, problems: unlaunched, signal }) => {
-    const problems = [...unlaunched, ...(await connectMembers(dir))];
+    const blocked = await connectMembers(dir);
+    const connected = launched.filter((id) => blocked.every(({ node }) => node !== id));
+    const problems = [...unlaunched, ...blocked, ...(await findFailedEtcdStarts(dir, connected))];
     assertMajorityAvailable(file.name, file.nodes.length, problems);
     const transport = transportTo(file);
     const deadline = performance.now() + START_MS;
@@ -124,7 +128,11 @@ export async function openLocalEtcdCluster(
   const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
   const own = new Set(file.nodes.map(({ id }) => id));
   const local = new LocalEtcdMembers({ dir, file, own, caller, owner: console, guard: kept, ownsNodes });
-  const findProcess: EtcdMemberProcessFinder = async (id) => (own.has(id) ? findNodeProcess(dir, id) : null);
+  const findProcess: EtcdMemberProcessFinder = async (id) => {
+    if (!own.has(id)) return null;
+    const found = await findNodeProcess(dir, id);
+    return { ...found, exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined };
+  };
   const driver = new EtcdDriver({ name: file.name, dir, caller, findProcess, local, watch });
   await driver.poll();
   return driver;
@@ -204,7 +212,7 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
     const movedTo = own.has(node) ? await retireMember(dir, node) : null;
     if (movedTo === null) return [];
     own.delete(node);
-    return [`Its data is kept in ${movedTo} until you delete it.`];
+    return existsSync(movedTo) ? [`Its data is kept in ${movedTo} until you delete it.`] : [];
   }
 
   reviveProxy(): Promise<boolean> {

@@ -1,4 +1,6 @@
 /** Takes a member that etcd has removed out of the folder of a local cluster, so that no command starts or lists it again. */
+
+import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import type { NodeId } from '../../base/brand.ts';
 import { poll } from '../../base/wait.ts';
@@ -22,7 +24,7 @@ export async function retireMember(dir: string, node: NodeId): Promise<string | 
     await stopNode(dir, node);
     await writeClusterConfig(dir, { ...file, nodes });
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
-    await rename(clusterFilePaths.node(dir, node), movedTo);
+    if (existsSync(clusterFilePaths.node(dir, node))) await rename(clusterFilePaths.node(dir, node), movedTo);
     await syncProxy(dir);
     return movedTo;
   });

@@ -59,7 +59,7 @@ export interface FaultHost {
   push?(node: NodeId, rules: ActiveFaultRules): Promise<unknown>;
   /** Asks a running node. Absent if no node applies faults to clients. */
   clientFaultSupport?(node: NodeId): Promise<ClientFaultSupport>;
-  assertCanStart?(): Promise<void>;
+  assertCanStart?(restarted?: readonly NodeId[]): Promise<void>;
   assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
 
@@ -99,7 +99,7 @@ export class FaultController {
   /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
-      await this.#host.assertCanStart?.();
+      await this.#host.assertCanStart?.(nodes);
       await this.#host.write(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
       const pids = await Promise.all(
         nodes.map(async (node) => {

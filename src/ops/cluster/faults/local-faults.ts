@@ -6,6 +6,7 @@ import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
+import { assertFoldersPresent } from '../launch/lost-files.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../processes/processes.ts';
@@ -15,7 +16,8 @@ import { corruptNodeLog } from './log-corruption.ts';
 import { type NodeAccess, proxiedMemberAccess, storeNodeAccess } from './node-access.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 
-export function localFaults(dir: string, file: ClusterConfig, owner: string, { start, ...rules }: NodeAccess): FaultController {
+export function localFaults(dir: string, file: ClusterConfig, owner: string, access: NodeAccess): FaultController {
+  const { start, repairCommand, ...rules } = access;
   const host: FaultHost = {
     lock: (work) => withClusterFolderLock(dir, work),
     read: () => readLedger(dir),
@@ -32,7 +34,8 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, { s
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
     ...rules,
     // A node would join a running copy of this cluster, since both have the same ports and tokens.
-    assertCanStart: async () => {
+    assertCanStart: async (restarted = []) => {
+      assertFoldersPresent(dir, restarted, repairCommand);
       const config = await readClusterConfig(dir);
       if (config !== null) await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
     },

@@ -8,6 +8,13 @@ import { isSelective } from '../../../store/fault/plan.ts';
 import { writeEtcdConfigs } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isPortFree } from '../files/ports.ts';
+import {
+  findFailedEtcdStarts,
+  type RepairCommand,
+  refillCommand,
+  removeCommand,
+  restoreNodeConfig,
+} from '../launch/lost-files.ts';
 import { portProblem } from '../launch/usable-ports.ts';
 import { spawnNodeProcess } from '../processes/processes.ts';
 import { connectMembers, syncProxy } from '../proxy/proxy-control.ts';
@@ -16,6 +23,7 @@ import type { ClientFaultSupport, FaultHost } from './fault-controller.ts';
 export interface NodeAccess extends Pick<FaultHost, 'push' | 'clientFaultSupport'> {
   /** Resolves with the id of the new process. */
   readonly start: (node: NodeId) => Promise<number>;
+  readonly repairCommand: RepairCommand;
 }
 
 /** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
@@ -26,7 +34,11 @@ const PORT_RELEASE_MS = 2_000;
 /** The nodes of this store apply the rules themselves. */
 export function storeNodeAccess(dir: string, admin: ClusterClient): NodeAccess {
   return {
-    start: async (node) => (await spawnNodeProcess(dir, node)).pid,
+    start: async (node) => {
+      await restoreNodeConfig(dir, node);
+      return (await spawnNodeProcess(dir, node)).pid;
+    },
+    repairCommand: refillCommand,
     push: async (node, { clients, ...others }) => {
       const support = clients === undefined ? 'none' : await clientFaultSupport(admin, node);
       const known = clients?.filter((rule) => support === 'selective' || !isSelective(rule));
@@ -62,10 +74,11 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
       await assertClientPortFree(file, node);
       await writeEtcdConfigs(dir, file, [node]);
       const { pid } = await spawnNodeProcess(dir, node);
-      const [problem] = await inTurn(connectMembers);
+      const [problem] = [...(await inTurn(connectMembers)), ...(await findFailedEtcdStarts(dir, [node]))];
       if (problem !== undefined) throw new ClusterError(`${problem.node} ${problem.reason}`);
       return pid;
     },
+    repairCommand: removeCommand,
     push: async () => void (await inTurn(syncProxy)),
   };
 }

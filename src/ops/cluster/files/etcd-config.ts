@@ -34,6 +34,8 @@ export async function writeEtcdConfigs(dir: string, file: ClusterConfig, ids: re
   await Promise.all(ids.map(write));
 }
 
+export const etcdWalPath = (dir: string, id: string): string => `${clusterFilePaths.data(dir, id)}/etcd/member/wal`;
+
 /** Paths in it are relative to the node's folder, which is etcd's working directory. */
 function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string, listenPort: number): string {
   const own = nodes.find((node) => node.id === id);

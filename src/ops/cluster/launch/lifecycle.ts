@@ -9,8 +9,9 @@ import {
   createClusterDir,
   deleteClusterDir,
   fsyncClusterDir,
+  hasNodeConfig,
   listClusterNames,
-  listNodeFolders,
+  listNodeIds,
   readClusterConfig,
 } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -50,7 +51,7 @@ export interface StartedCluster {
   readonly created: boolean;
   /** The nodes that this start of the cluster launched; empty if all were already running. */
   readonly launched: readonly string[];
-  /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
+  /** Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority runs. */
   readonly problems: readonly UnavailableNode[];
   readonly warning?: string | undefined;
   readonly leader: string;
@@ -114,7 +115,9 @@ export async function startCluster(
       waitUntilServing(dir, launched, created !== null, options, onProgress),
       fsyncClusterDir(
         dir,
-        file.nodes.map(({ id }) => id).filter((id) => launched.problems.every(({ node }) => node !== id)),
+        file.nodes
+          .map(({ id }) => id)
+          .filter((id) => hasNodeConfig(dir, id) && launched.problems.every(({ node }) => node !== id)),
       ),
     ]);
     const { leader, term, problems, warning } = serving;
@@ -154,7 +157,7 @@ export async function stopCluster(which: ClusterSelector): Promise<readonly stri
 
 export async function stopAllNodes(dir: string): Promise<readonly string[]> {
   return withClusterFolderLock(dir, async () => {
-    const ids = (await listNodeFolders(dir)) ?? [];
+    const ids = (await listNodeIds(dir)) ?? [];
     const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
     await clearLedger(dir);
     await Promise.all(ids.map((id, index) => (results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));

@@ -12,10 +12,13 @@ import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
+import { findMemberProcesses } from '../files/find-cluster.ts';
 import { fsyncDir } from '../files/private-files.ts';
 import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-log-file.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { moveDataAside } from '../recovery/replace-data.ts';
+import { restoreNodeConfig } from './lost-files.ts';
+import { assertNoRunningClusterCopy } from './other-copy.ts';
 import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
 
 /** Time for the other nodes to store all committed entries, before a node's data are moved aside. */
@@ -37,10 +40,12 @@ export interface RefillOptions {
  * failure, the error names the folder with the old data.
  */
 export async function refillNodeFromLeader(options: RefillOptions, node: NodeId): Promise<ClusterActionResult> {
-  const { dir } = options;
+  const { dir, file } = options;
   await waitForOtherNodes(options, node);
   const movedTo = await withClusterFolderLock(dir, async () => {
     throwIfInterrupted(options.signal);
+    // The answers of another process on the node's port would pass for those of the refilled node.
+    await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
@@ -48,6 +53,8 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
     const kept = await moveDataAside(clusterFilePaths.data(dir, node));
     // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
+    await restoreNodeConfig(dir, node);
+    await fsyncDir(dir);
     await fsyncDir(clusterFilePaths.node(dir, node));
     await spawnNodeProcess(dir, node);
     return kept;

@@ -40,7 +40,7 @@ export interface LeaderWaitOptions {
 export interface ClusterLeaderInfo {
   readonly leader: string;
   readonly term: number;
-  /** Nodes that do not run, with the reasons. The cluster serves nevertheless, since a majority runs. */
+  /** Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority runs. */
   readonly problems: readonly UnavailableNode[];
   readonly warning?: string | undefined;
 }
@@ -66,7 +66,8 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
       const leader = statuses.find(isServingLeader);
       if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
       if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
-        return { leader: leader.id, term: leader.term, problems: nodes.problems, warning: warnOfFewFiles(statuses) };
+        const problems = [...nodes.problems, ...listHaltedNodes(dir, statuses)];
+        return { leader: leader.id, term: leader.term, problems, warning: warnOfFewFiles(statuses) };
       }
       assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
       deadline.update(progress);
@@ -85,6 +86,11 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
     client.close();
     admin.close();
   }
+}
+
+function listHaltedNodes(dir: string, statuses: readonly MemberStatus[]): readonly UnavailableNode[] {
+  const reason = `runs, but does not serve. See why with: ${cliCommandForCluster(dir, 'doctor')}`;
+  return statuses.flatMap(({ halted, id }) => (halted === undefined ? [] : { node: id, reason }));
 }
 
 export function warnOfFewFiles(statuses: readonly Pick<MemberStatus, 'id' | 'connections'>[]): string | undefined {

@@ -1,4 +1,5 @@
 /** Adds, removes and moves members of a local cluster. Each change also starts, stops or restarts a node process. */
+import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
@@ -133,6 +134,7 @@ async function removeLocalMember(control: LocalChangeOptions, action: Change<'re
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
+    if (!existsSync(clusterFilePaths.node(dir, node))) return { text: `removed ${node} and stopped it`, fault: null };
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), movedTo);
     return { text: `removed ${node} and stopped it; its data is kept in ${movedTo} until you delete it`, fault: null };

@@ -3,6 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
 import { STARTUP_LOG_PREFIX } from '../../../store/node/log/node-log.ts';
 import { clusterFilePaths } from '../files/directory.ts';
+import { parseJsonFileTextOrNull } from '../files/file-schemas.ts';
 
 const MAX_BYTES = 16_384;
 /** Enough to find an exception's message above its stack. */
@@ -13,6 +14,7 @@ const LogLine = z.looseObject({
   time: z.string().optional(),
   error: z.string().optional(),
 });
+const EtcdFatalLine = z.looseObject({ level: z.literal('fatal'), msg: z.string(), error: z.string().optional() });
 
 /** Returns the error message with which the node ended, or after a crash the log line that names the cause. */
 export async function readNodeExitReason(dir: string, id: string): Promise<string> {
@@ -25,6 +27,12 @@ export async function findNodeExitError(dir: string, id: string): Promise<string
   const last = parseLogLine(lines.at(-1));
   if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
   return last.level === 'error' ? last.error : undefined;
+}
+
+/** Undefined unless the log of this member of etcd ends with a fatal error. */
+export async function findEtcdFatalError(dir: string, id: string): Promise<string | undefined> {
+  const line = parseJsonFileTextOrNull(EtcdFatalLine, (await readLastLogFileLines(dir, id, 1))[0] ?? '');
+  return (line?.error ?? line?.msg)?.slice(0, 1_000);
 }
 
 /** Whether the process that started at `startedAt`, in milliseconds since 1970, was told to stop and has logged no error since. */

@@ -70,6 +70,18 @@ export function isProcessWorkingDirectory(
   return found === null ? null : found === fileNumber(folder);
 }
 
+/**
+ * The processes whose working directory was `name` in the folder `parent` until it was deleted. Empty without /proc. The parent is
+ * compared by inode, so neither a copy of it nor a new folder at its path matches.
+ */
+export async function listProcessesInDeletedFolder(parent: string, name: string): Promise<readonly number[]> {
+  const [proc, wanted] = [procPath(''), fileNumber(parent)];
+  if (proc === null || wanted === null) return [];
+  const pids = (await readdir(proc)).map(Number).filter(Number.isInteger);
+  const links = await Promise.all(pids.map((pid) => readlink(`${proc}${pid}/cwd`).catch(() => '')));
+  return pids.filter((pid, at) => links[at]?.endsWith(`/${name} (deleted)`) && fileNumber(`${proc}${pid}/cwd/..`) === wanted);
+}
+
 /** True if a process has `file` open. Without /proc: true if the process is any node of raftkv-tui. */
 export async function hasProcessFileOpen(pid: number, file: string): Promise<boolean> {
   const folder = procPath(`${pid}/fd`);

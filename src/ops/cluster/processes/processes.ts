@@ -12,9 +12,11 @@ import type { NodeProcessRecord } from '../files/file-schemas.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { findNodeDataLockHolder } from './data-holder.ts';
 import {
+  hasVariable,
   inspectOsProcess,
   isFromThisBoot,
   isProcessWorkingDirectory,
+  listProcessesInDeletedFolder,
   type OsProcessInfo,
   recordWorkingDirectory,
 } from './process-table.ts';
@@ -45,11 +47,18 @@ export async function findNodeProcess(dir: string, id: string): Promise<ClusterN
   const recorded = record === null ? DOWN : await inspectRecord(record);
   if (record !== null && recorded.pid !== null && isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id)) !== false)
     return recorded;
-  const holder = await findNodeDataLockHolder(clusterFilePaths.data(dir, id));
+  const data = clusterFilePaths.data(dir, id);
+  const holder = existsSync(data) ? await findNodeDataLockHolder(data) : await findNodeWithoutFolder(dir, id);
   if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
   if (holder.pid === null) return recorded.pid === null ? { state: 'up', pid: null } : recorded;
   const facts = await inspectOsProcess(holder.pid);
   return facts === null || facts.state === 'ended' ? DOWN : { state: stateOf(facts), pid: holder.pid };
+}
+
+/** A node outlives its folder, which held its record and its lock. The variable tells it from a shell that was in that folder. */
+async function findNodeWithoutFolder(dir: string, id: string): Promise<{ readonly pid: number } | null> {
+  const pid = (await listProcessesInDeletedFolder(dir, id)).find((each) => hasVariable(each, CLUSTER_FILE_ENV_VARIABLE));
+  return pid === undefined ? null : { pid };
 }
 
 /** For a node that is down: whether the process in its `pid.json` runs, and so serves another copy of this folder. */

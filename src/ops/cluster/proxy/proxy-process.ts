@@ -15,6 +15,7 @@ import { clusterFilePaths } from '../files/directory.ts';
 import { replacePrivateFile } from '../files/private-files.ts';
 import { trySignal } from '../processes/process-table.ts';
 import { type DetachedCliProcess, spawnDetachedCli } from '../processes/program.ts';
+import { KnownMembers } from './known-members.ts';
 import { PeerProxy } from './peer-proxy.ts';
 import { needsProxy, PROXY_LOCK, type ProxyReport, type ProxySettings, readProxySettings } from './proxy-settings.ts';
 
@@ -62,6 +63,7 @@ async function acquireLock(isStandby: boolean): Promise<DirectoryLock | null> {
 class ProxySupervisor {
   /** By member and port, since each start gives a member a new port to listen on. */
   readonly #proxies = new Map<string, PeerProxy>();
+  readonly #members = new KnownMembers();
   #standby: DetachedCliProcess | null = null;
   #wake = new AbortController();
   #report = '';
@@ -78,6 +80,7 @@ class ProxySupervisor {
       try {
         const settings = await readProxySettings(DIR);
         if (settings === null) break;
+        await this.#members.remember(settings.members);
         await this.#apply(settings);
       } catch (error) {
         // The proxies keep their settings until the files can be read or written again.
@@ -86,6 +89,7 @@ class ProxySupervisor {
       }
       await pause(CHECK_MS, this.#wake.signal);
     }
+    await this.#members.killIfDeleted(DIR);
     if (this.#standby?.isRunning() === true) trySignal(this.#standby.pid, 'SIGKILL');
     await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()));
     await poll(() => this.#standby?.isRunning() !== true, { timeoutMs: LOCK_MS, intervalMs: 2 });

@@ -7,6 +7,7 @@ import { classifyConnectFailure, isSilentFailure, withoutTlsHint } from '../../.
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
+import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
 import { faultsBlockingLink, isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
@@ -57,7 +58,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     hasFailedStart && exitReason === undefined
       ? [onPlatform(cluster, [id], `fix the error with which ${id} failed to start, and ${describeCheck(cluster, id)}`)]
       : repairsBeforeStart(cluster, id, exitReason ?? '');
-  const remedy = [...repairs, startNodes(cluster, [id])];
+  const remedy = exitReason === ETCD_DATA_LOST ? [removeMember(cluster, id)] : [...repairs, startNodes(cluster, [id])];
   const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
   const isCertain = isLocal(cluster) || hasFailedStart;
   const doubt = `It looks the same if ${id} is still loading its data, listens elsewhere, or is behind a firewall that rejects connections.`;
@@ -68,6 +69,10 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     nodeState,
     remedy,
   };
+}
+
+function removeMember({ leader }: ClusterStatus, id: string): RemedyStep {
+  return { ...runCommand('member', 'remove', id), ...(leader === null && { when: 'once the other members have a leader' }) };
 }
 
 /** The node answers through another one, but not at the address that the user has named. */
