@@ -48,6 +48,8 @@ export class Durability {
   #lacksRoom = false;
   /** Whether log entries are held back from writing, since the disk is full. */
   #holdsBack = false;
+  /** Called with the durable index when the disk has refused the entries after it. */
+  onRefused: (durableIndex: LogIndex) => void = () => {};
 
   /** Begins with the state recovered from disk. The disk counts as stuck if a small write takes longer than `stallMs`. */
   constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
@@ -150,6 +152,7 @@ export class Durability {
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;
     for (const each of this.#pendingWrites) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
+    this.onRefused(this.#durableIndex);
   }
 
   /** Allows another attempt to write the log entries that were held back, since the disk may have room now. */

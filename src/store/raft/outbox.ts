@@ -9,7 +9,7 @@ import type { LogEntryId } from './stored-state.ts';
 
 interface Contents {
   readonly messages: RaftMessage[];
-  readonly messagesAfterPersist: RaftMessage[];
+  messagesAfterPersist: RaftMessage[];
   readonly piecesToSend: SnapshotPieceToSend[];
   readonly piecesReceived: InstallSnapshot[];
   readonly grantedReads: { readonly ticket: ReadIndexTicket; readonly index: LogIndex }[];
@@ -40,6 +40,13 @@ export class Outbox {
   /** Sends a message, such as a vote, only when everything that the core has decided so far is durable. */
   sendAfterPersist(message: RaftMessage): void {
     this.#contents.messagesAfterPersist.push(message);
+  }
+
+  /** The next Ready does not write the entries that a full disk holds back, so their acknowledgements would leave at once. */
+  dropAcknowledgementsAfter(index: LogIndex): void {
+    this.#contents.messagesAfterPersist = this.#contents.messagesAfterPersist.filter(
+      (message) => message.type !== 'append-reply' || (message.matched ?? 0) <= index,
+    );
   }
 
   sendPiece(piece: SnapshotPieceToSend): void {

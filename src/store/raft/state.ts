@@ -109,6 +109,7 @@ export class RaftState {
     this.configuredAddresses = options.configuration.addresses;
     // The disk counts as stuck if a write takes two election timeouts: other members have elected a new leader by then.
     this.durability = new Durability(hardState, this.log.lastIndex, 2 * electionMs);
+    this.durability.onRefused = (durableIndex) => this.outbox.dropAcknowledgementsAfter(durableIndex);
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
     this.become = become;
     this.now = now;
