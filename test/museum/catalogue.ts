@@ -8,6 +8,7 @@ import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
 import { ETCD_API_BUGS } from './bugs/etcd-api.ts';
 import { EXPIRING_LEASE_BUGS } from './bugs/expiring-leases.ts';
+import { FALSE_MESSAGE_BUGS } from './bugs/false-messages.ts';
 import { LEASE_BUGS } from './bugs/leases.ts';
 import { LOST_DISK_BUGS } from './bugs/lost-disks.ts';
 import { MEMBERSHIP_BUGS } from './bugs/membership.ts';
@@ -26,6 +27,7 @@ export const BUGS: readonly Bug[] = [
   ...LEASE_BUGS,
   ...EXPIRING_LEASE_BUGS,
   ...REPLICATION_BUGS,
+  ...FALSE_MESSAGE_BUGS,
   ...STORE_BUGS,
   ...TRANSACTION_BUGS,
   ...STORAGE_BUGS,

@@ -34,9 +34,8 @@ export class FeatureMonitor {
   }
 
   /** A process may end before it has stored a report. The last step of that is a sync of the data folder. */
-  ended(id: NodeId, { failed, unfinished }: SimDisk): void {
-    const wasStoring = [...unfinished].some(({ path }) => path.includes(FEATURES_FILE) || path === '/data');
-    if (failed || wasStoring) this.mayForget(id);
+  ended(id: NodeId, disk: SimDisk): void {
+    if (disk.mayNotHaveStored(FEATURES_FILE)) this.mayForget(id);
   }
 
   delivered(message: RaftMessage): void {

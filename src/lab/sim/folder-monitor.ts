@@ -1,11 +1,14 @@
 import { assert } from '../../base/assert.ts';
 import { type DiskPosition, decodeDiskReport, isAtLeast } from '../../store/net/peers/disk-messages.ts';
-import { readVerdict } from '../../store/node/data/disk-files.ts';
+import { DISK_FILE, readVerdict } from '../../store/node/data/disk-files.ts';
+import { isNodeStateEmpty } from '../../store/node/data/recovered-state.ts';
 import type { ProbedParts } from '../../store/node/host.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { Halt } from '../../store/replica/halt.ts';
+import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { StateDivergence } from '../../store/replica/state-comparison.ts';
 import type { PendingSimDiskOperation } from '../../store/storage/memory/memory-disk.ts';
+import { isExcusable } from './excusable-invariants.ts';
 import type { SimInvariantMonitor } from './invariant-monitor.ts';
 import { DATA_DIR } from './machine/disk.ts';
 import type { SimNetwork } from './machine/network.ts';
@@ -16,6 +19,7 @@ import type { SimLink } from './machine/sim-socket.ts';
 const SET_ASIDE_FOLDER = /^\/data\/old-/;
 const INVARIANTS = {
   remembers: 'a node that knows that its disk is old stays halted',
+  stores: 'a node that knows that its disk is old stores that verdict',
   ignoresFork: 'a folder from another history does not halt a node that can tell',
 };
 
@@ -34,7 +38,7 @@ interface Suspect {
  *
  * A witness is a running node that has read a report from a newer disk of the member, or that has committed other entries than a
  * rehearsal. No system can refuse an old disk without one. So if a wrong folder takes part with another node before any verdict has
- * reached it, the monitor excuses the loss that may follow. Otherwise all invariants stay in force. Its two invariants about verdicts are never excused.
+ * reached it, the monitor excuses the loss that may follow (excusable-invariants.ts). All other invariants stay in force.
  */
 export class FolderMonitor {
   readonly #network: SimNetwork;
@@ -49,6 +53,8 @@ export class FolderMonitor {
   #hasHadAccuser = false;
   /** The folders whose nodes have learned that they are old. */
   readonly #refused = new WeakSet<SimFolder>();
+  /** The folders that may lack their verdict at the next start. */
+  readonly #mayLackVerdict = new WeakSet<SimFolder>();
   #excuse: string | null = null;
 
   constructor(network: SimNetwork, find: (machine: string) => SimNode | undefined, referee: SimInvariantMonitor) {
@@ -77,7 +83,7 @@ export class FolderMonitor {
 
   /** Why no store could have kept this invariant of safety; null if it had to. */
   excuseFor(invariant: string): string | null {
-    return Object.values(INVARIANTS).includes(invariant) ? null : this.#excuse;
+    return isExcusable(invariant) ? this.#excuse : null;
   }
 
   delivered({ from, to }: SimLink, message: RaftMessage): void {
@@ -88,9 +94,22 @@ export class FolderMonitor {
     if (counts && !this.#refused.has(suspect.folder)) this.#excuse ??= `${to} could not know that the folder of ${from} is wrong`;
   }
 
-  /** A process may end before its verdict is on the disk, and a flipped bit may destroy it. */
-  restarted({ disk, folder }: SimNode): void {
-    if (this.#refused.has(folder) && readVerdict(disk.files, DATA_DIR) === undefined) this.#refused.delete(folder);
+  /** A process may end before its verdict is on the disk. */
+  ended({ disk, folder }: SimNode): void {
+    if (disk.mayNotHaveStored(DISK_FILE)) this.mayForget(folder);
+  }
+
+  mayForget(folder: SimFolder): void {
+    this.#mayLackVerdict.add(folder);
+  }
+
+  restarted({ disk, folder, id }: SimNode, recovered: RecoveredNodeState): void {
+    const mayLackVerdict = this.#mayLackVerdict.delete(folder);
+    if (!this.#refused.has(folder) || readVerdict(disk.files, DATA_DIR) !== undefined) return;
+    // An empty disk asks all members before it votes, so it needs no verdict.
+    const needsVerdict = folder.kind === 'outdated' && !folder.isBeingSetAside && !isNodeStateEmpty(recovered);
+    assert(mayLackVerdict || !needsVerdict, INVARIANTS.stores, () => id);
+    this.#refused.delete(folder);
   }
 
   /** Whether a rehearsal's folder has halted an intact node, which then needs an operator. */

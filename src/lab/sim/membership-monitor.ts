@@ -1,6 +1,7 @@
 /**
- * Checks the rules of joint consensus (docs/decisions/0012-membership.md) from the logs and messages of simulated nodes. A broken
- * rule loses data only after several more faults, so the rule itself is checked. Majorities are counted without raft/quorum.ts.
+ * Checks quorums and the rules of joint consensus (docs/decisions/0012-membership.md) from the logs and messages of simulated
+ * nodes. A broken rule loses data only after several more faults, so the rule itself is checked. Majorities are counted without
+ * raft/quorum.ts. message-monitor.ts has found each vote and acknowledgement on its disk, so these are majorities of disks.
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
@@ -57,7 +58,7 @@ export class MembershipMonitor {
   observe(status: RaftStatus, log: Log): void {
     if (status.role === 'leader') {
       this.#checkRemoved(status);
-      this.#checkJointQuorums(status);
+      this.#checkQuorums(status);
     }
     for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#onAppend(entry, status, log);
     if (this.#entries.length === 0) return;
@@ -79,7 +80,7 @@ export class MembershipMonitor {
     }));
   }
 
-  #checkJointQuorums(status: RaftStatus): void {
+  #checkQuorums(status: RaftStatus): void {
     const { id, term, commitIndex, durableIndex } = status;
     const record = this.#recordOf(term);
     const before = record.leader;
@@ -87,14 +88,15 @@ export class MembershipMonitor {
     // In a turn, a leader counts acknowledgements before it appends a configuration.
     const { configuration } = before ?? status;
     const detail = (): unknown => ({ id, term, commitIndex, configuration });
-    if (configuration.outgoing.length === 0) return;
+    const majority = `a majority of the ${configuration.outgoing.length === 0 ? '' : 'old and of the new '}voters`;
     if (before === null) {
       const hasVoted = (voter: NodeId): boolean => voter === id || record.votes.has(`${voter}>${id}`);
-      assert(hasQuorum(configuration, hasVoted), 'a majority of the old and of the new voters elects a leader', detail);
+      assert(hasQuorum(configuration, hasVoted), `${majority} elects a leader`, detail);
     } else if (commitIndex > before.commitIndex) {
       const hasStored = (voter: NodeId): boolean =>
         (voter === id ? durableIndex : (record.acknowledged.get(voter) ?? 0)) >= commitIndex;
-      assert(hasQuorum(configuration, hasStored), 'a majority of the old and of the new voters commits an entry', detail);
+      assert(hasQuorum(configuration, hasStored), `${majority} commits an entry`, detail);
+      assert(this.#isCommitted({ index: commitIndex, term }), 'a leader commits only with an entry of its own term', detail);
     }
   }
 
@@ -147,7 +149,7 @@ export class MembershipMonitor {
 }
 
 function hasQuorum({ outgoing, voters }: MembershipConfiguration, agrees: (voter: NodeId) => boolean): boolean {
-  return [voters, outgoing].every((half) => 2 * half.filter(agrees).length > half.length);
+  return [voters, outgoing].every((half) => half.length === 0 || 2 * half.filter(agrees).length > half.length);
 }
 
 const membersOf = ({ learners, outgoing, voters }: MembershipConfiguration): readonly NodeId[] => [

@@ -73,7 +73,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
       });`,
       },
     ],
-    caught: { by: 'simulation', breaks: /^term and vote are there|^a vote is on disk|^one vote per term/ },
+    caught: { by: 'simulation', breaks: /^term and vote are synced/ },
   },
   {
     name: 'term-adopted-not-written',
@@ -161,7 +161,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
       },
       { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== electionTerm) return;', replace: '' },
     ],
-    caught: { by: 'simulation', breaks: /^one leader per term|^one leader a term/, scenario: 'stale-vote-replies' },
+    caught: {
+      by: 'simulation',
+      breaks: /^a majority of the voters elects|^one leader per term|^one leader a term/,
+      scenario: 'stale-vote-replies',
+    },
   },
   {
     name: 'votes-twice',
@@ -194,7 +198,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^the same index and term|^one leader per term|^one leader a term|holds everything committed|^all commit the same/,
+      breaks: /^a majority of the voters elects/,
       nodes: 4,
       options: { faultKinds: ['partition', 'campaign'] },
     },

@@ -15,7 +15,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /holds everything committed|^all commit the same|^a leader of a later term|agrees with what is committed/,
+      breaks: /^a leader commits only with an entry of its own term/,
       scenario: 'figure-8',
     },
   },
@@ -48,8 +48,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks:
-        /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed|^a committed entry/,
+      breaks: /^what a node sends as committed/,
       scenario: 'figure-7',
     },
   },
@@ -66,8 +65,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks:
-        /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed|^a healed|^healed/,
+      breaks: /^entries are on the disk|^a follower acknowledges only/,
     },
   },
   {
@@ -132,7 +130,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^all commit the same|holds everything committed|^a read sees all|^a leader of a later term|^a healed|^healed/,
+      breaks:
+        /^a majority of the voters commits|^all commit the same|holds everything committed|^a read sees all|^a leader of a later term|^a healed|^healed/,
       scenario: 'stale-acknowledgement',
     },
   },
@@ -149,7 +148,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^only what is in the log is durable|^entries are on the disk|^what the disk/,
+      breaks: /^only what is in the log is durable|^what a node counts as durable|^entries are on the disk|^what the disk/,
       scenario: 'aba-append-race',
     },
   },
@@ -179,7 +178,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^all commit the same|holds everything committed|^a leader of a later term|agrees with what is committed/,
+      breaks: /^a majority of the voters commits/,
       scenario: 'heartbeat-before-disk',
     },
   },
@@ -202,7 +201,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^all commit the same|holds everything committed|^what (?:is|was) acknowledged|^what was ever committed/,
+      breaks: /^a majority of the voters commits/,
       nodes: 1,
       options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
       suits: ({ clients }) => clients < 8,
@@ -445,8 +444,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks:
-        /^what was ever committed|^all commit the same|^the same applied|^a read sees|^a new leader holds|^entries are|^the leader agrees|^what was acknowledged/,
+      breaks: /^a majority of the voters commits/,
       nodes: 1,
       options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
       suits: ({ clients }) => clients < 8,

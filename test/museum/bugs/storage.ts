@@ -16,7 +16,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
+      breaks: /are synced before the log acknowledges/,
     },
   },
   {
@@ -30,7 +30,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: 'file.write(bytes, this.#end, (error) => (written(error), file.sync(() => {})))',
       },
     ],
-    caught: { by: 'simulation', breaks: /^what the disk acknowledged|^entries are|^\/data/ },
+    caught: { by: 'simulation', breaks: /^entries are synced/ },
   },
   {
     name: 'sync-retried',
@@ -93,7 +93,7 @@ export const STORAGE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^\/data|^what the disk acknowledged|^only rot damages/,
+      breaks: /^entries are synced/,
       options: { faultKinds: ['power-loss'], faults: 8, segmentBytes: 2_048 },
     },
   },

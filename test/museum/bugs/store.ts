@@ -13,7 +13,7 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all/, scenario: 'read-before-own-term' },
+    caught: { by: 'simulation', breaks: /^a read sees all|^a read index is an entry/, scenario: 'read-before-own-term' },
   },
   {
     name: 'read-round-reused',

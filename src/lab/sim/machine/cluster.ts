@@ -5,6 +5,8 @@ import type { RandomSource } from '../../../base/random.ts';
 import { cutsLink, type LinkFault } from '../../../store/fault/plan.ts';
 import type { DialHost } from '../../../store/net/connect.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
+import { decodeDiskReport } from '../../../store/net/peers/disk-messages.ts';
+import { DISK_FILE } from '../../../store/node/data/disk-files.ts';
 import { FEATURES_FILE } from '../../../store/node/data/features-file.ts';
 import type { CallProbe } from '../../../store/node/host.ts';
 import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
@@ -17,6 +19,7 @@ import { type ConfigDifferences, SimNodeRaftSettingsSource } from '../faults/dif
 import { SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from '../faults/first-start.ts';
 import { FolderMonitor } from '../folder-monitor.ts';
 import { SimInvariantMonitor } from '../invariant-monitor.ts';
+import { MessageMonitor } from '../message-monitor.ts';
 import { SimClock } from './clock.ts';
 import type { MillisecondRange } from './disk.ts';
 import type { Distances } from './distances.ts';
@@ -62,7 +65,6 @@ const ignore = (): void => {};
 const UNOBSERVED = {
   etcdApiOf: undefined,
   onRecovered: ignore,
-  onSent: ignore,
   onHalt: ignore,
   onLog: ignore,
   onTurn: ignore,
@@ -80,6 +82,7 @@ export class SimCluster {
   /** Sees the calls of clients in each process that starts from now on. */
   callProbeOf: (node: SimNode) => CallProbe | null = () => null;
   readonly #nodes: Map<NodeId, SimNode>;
+  readonly #messages = new MessageMonitor((id) => this.#nodes.get(id));
   readonly network: SimNetwork;
   readonly #options: SimClusterOptions;
   readonly #settings: SimNodeRaftSettingsSource;
@@ -237,6 +240,7 @@ export class SimCluster {
       this.referee.mayLoseHistory();
     }
     if (flipped?.includes(FEATURES_FILE) === true) this.referee.features.mayForget(node.id);
+    if (flipped?.includes(DISK_FILE) === true) this.folders.mayForget(node.folder);
     return flipped;
   }
 
@@ -278,6 +282,7 @@ export class SimCluster {
       network,
       random,
       settingsOf,
+      onSent: (self, message) => this.#messages.sent(self, message),
       onDiskStep: (self, step) => this.folders.diskStepped(self, step),
     });
     node.exchangeFolder(folder, 'it gets its folder');
@@ -407,14 +412,28 @@ export class SimCluster {
         const { from, to } = link;
         this.folders.delivered(link, message);
         note(to, message);
-        if (this.#isInHistory(from) && this.#isInHistory(to)) this.referee.features.delivered(message);
+        // A leader that has admitted a stranger counts its votes and acknowledgements.
+        if (!this.#isInHistory(from)) this.referee.membership.sent(message);
+        else if (this.#isInHistory(to)) this.referee.features.delivered(message);
       },
       deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.peers.receive(message),
     });
+    network.onFrameSent = ({ from }, text) => this.#onFrameSent(from, text);
     if (onRecord === undefined) return network;
     const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);
     network.flights = new SimFlights({ queue: this.queue, latency: () => network.latency(), release, onRecord });
     return network;
+  }
+
+  /** A node also sends reports from promises, and must not catch what the check throws. */
+  #onFrameSent(machine: string, text: string): void {
+    const report = decodeDiskReport(text);
+    const node = report && this.#nodes.get(asNodeId(machine));
+    try {
+      if (report && node) this.#messages.reported(node, report);
+    } catch (error) {
+      this.queue.fail(error);
+    }
   }
 
   #areNodes(...machines: readonly string[]): boolean {
@@ -447,7 +466,10 @@ export class SimCluster {
       callProbeOf: (node) => this.callProbeOf(node),
       mayGetDamagedSnapshot: () => this.#hasDamagedSnapshot,
       onRecovered: (node, recovered) => this.#onRecovered(node, recovered),
-      onSent: (message) => this.#isInHistory(id) && this.referee.sent(message),
+      onSent: (node, message) => {
+        this.#messages.sent(node, message);
+        if (this.#isInHistory(id)) this.referee.sent(message);
+      },
       onLog: (text) => note(id, text),
       onHalt: (node, halt) => this.folders.halted(node, halt),
       onDivergence: (node, found) => this.folders.diverged(node, found),
@@ -472,7 +494,7 @@ export class SimCluster {
 
   #onRecovered(node: SimNode, recovered: RecoveredNodeState): void {
     const { id, folder } = node;
-    this.folders.restarted(node);
+    this.folders.restarted(node, recovered);
     // A process may start its node again by itself.
     this.referee.ended(id);
     if (folder.isStranger) return;
@@ -510,6 +532,7 @@ export class SimCluster {
     if (status === undefined) return;
     this.folders.checkVerdict(node, status);
     this.referee.observe(node, status);
+    this.#messages.afterTurn(node, status);
     this.folders.afterTurn(node, status);
     this.#options.onTurn?.(node, status);
   }
@@ -519,6 +542,7 @@ export class SimCluster {
     this.#options.note(id, `down: ${why}`);
     this.network.flights?.ended(id, why);
     this.#ends += 1;
+    this.folders.ended(node);
     this.referee.features.ended(id, node.disk);
     this.referee.ended(id);
     this.#options.onDown?.(node, byItself);

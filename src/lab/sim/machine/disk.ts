@@ -99,6 +99,11 @@ export class SimDisk {
     return this.#full === null && this.#failing === null && !this.#hung;
   }
 
+  /** Whether the process may have been unable to replace this file of the data folder: it has met an error, or is still writing. */
+  mayNotHaveStored(name: string): boolean {
+    return this.failed || [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR);
+  }
+
   slow(span: MillisecondRange | null): void {
     this.#slowMs = span;
   }

@@ -6,7 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import { asTerm, type Term } from '../../../base/brand.ts';
 import type { DiskPosition } from '../../../store/net/peers/disk-messages.ts';
-import type { RaftMessage, RaftPersistBatch } from '../../../store/raft/messages.ts';
+import type { RaftPersistBatch } from '../../../store/raft/messages.ts';
 import type { HardState, LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../../store/replica/ports.ts';
 
@@ -32,15 +32,18 @@ export class DurabilityChecker {
     this.#node = node;
   }
 
-  /** Wraps the log store of a simulated node to record its writes; the store's behaviour does not change. */
-  watch(store: RaftLogStore): RaftLogStore {
+  /** Wraps the log store of a simulated node to record its writes; `onStored` gets what the store acknowledges. */
+  watch(store: RaftLogStore, onStored?: (batch: RaftPersistBatch) => void): RaftLogStore {
     return {
       append: (batch, done) => {
         this.#pending.push(batch);
         if (batch.reset !== undefined) this.#history.push({ ...batch.reset.last, isReset: true });
         for (const { index, term: at } of batch.entries) this.#history.push({ index, term: at, isReset: false });
         store.append(batch, (error, lacksRoom) => {
-          if (error === null) this.#acknowledge(lacksRoom === true);
+          if (error === null) {
+            this.#acknowledge(lacksRoom === true);
+            onStored?.(lacksRoom === true ? { ...batch, entries: [] } : batch);
+          }
           done(error, lacksRoom);
         });
       },
@@ -71,14 +74,15 @@ export class DurabilityChecker {
     this.#continueFrom(recovered);
   }
 
-  /** Checks each vote when it leaves the node, since a crash would seldom hit the moment before its sync. */
-  checkSent(message: RaftMessage): void {
-    const isVote = message.type === 'vote-request' || (message.type === 'vote-reply' && message.granted);
-    if (!isVote || message.preVote) return;
-    const { term, votedFor } = this.#hardState;
-    const candidate = message.type === 'vote-request' ? message.from : message.to;
-    const isStored = term > message.term || (term === message.term && votedFor === candidate);
-    assert(isStored, 'a vote is on disk before it is sent', () => ({ message, term, votedFor }));
+  /** The acknowledged term and vote. */
+  get hardState(): HardState {
+    return this.#hardState;
+  }
+
+  /** Whether the disk has acknowledged an entry at this index. With `term` null, it may be of any term. */
+  holds(index: number, term: Term | null): boolean {
+    const stored = this.#terms[index - 1];
+    return index === 0 || (stored !== undefined && (term === null || stored === term || stored === UNKNOWN));
   }
 
   /** Takes what a start has found without a check. */

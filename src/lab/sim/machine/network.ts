@@ -51,6 +51,7 @@ export class SimNetwork implements SimCarrier {
   /** A machine whose frames take no time, since its owner delays them itself. */
   instantMachine: string | null = null;
   onPeerFrame: SimCarrier['onPeerFrame'] = () => {};
+  onFrameSent: SimCarrier['onFrameSent'] = () => {};
   /** Takes over the arrivals of Raft messages if they are traced. */
   flights: SimFlights | null = null;
   /** The number of Raft messages. */

@@ -28,6 +28,7 @@ import type { SimNetwork } from './network.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
 import { SimFolder } from './sim-folder.ts';
 import { SimProcess } from './sim-process.ts';
+import { checkSynced } from './synced-files.ts';
 
 export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
 
@@ -50,7 +51,7 @@ export interface SimNodeOptions {
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
   /** Whether a bit was flipped in a snapshot of any node. That node may find it much later, or send the snapshot on. */
   readonly mayGetDamagedSnapshot: () => boolean;
-  readonly onSent: (message: RaftMessage) => void;
+  readonly onSent: (node: SimNode, message: RaftMessage) => void;
   readonly onHalt: (node: SimNode, halt: Halt) => void;
   readonly onDivergence: (node: SimNode, found: StateDivergence) => void;
   /** Called with the warnings and errors of the node's log. */
@@ -357,15 +358,16 @@ export class SimNode {
   #observersOf(self: SimProcess, own: ReplicaOptions): Partial<ReplicaOptions> {
     const { id, network, onDivergence, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
     const { transport } = own;
-    const { durability } = this.folder;
+    const { disk, folder } = this;
     return {
       clock: this.#replicaClockOf(self),
-      logStore: durability.watch(own.logStore),
+      logStore: folder.durability.watch(own.logStore, (batch) =>
+        this.#inPromise(self, () => checkSynced(folder.memory, batch, disk.isCorrupted)),
+      ),
       tracer: network.flights?.createTracer(id),
       transport: {
         send: (message) => {
-          durability.checkSent(message);
-          onSent(message);
+          onSent(this, message);
           transport.send(message);
         },
       },

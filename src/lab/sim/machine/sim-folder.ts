@@ -1,9 +1,10 @@
 import { assert } from '../../../base/assert.ts';
-import type { NodeId } from '../../../base/brand.ts';
+import type { NodeId, Term } from '../../../base/brand.ts';
 import { isNodeStateEmpty } from '../../../store/node/data/recovered-state.ts';
 import type { RecoveredNodeState } from '../../../store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
 import { DurabilityChecker } from './durability-checker.ts';
+import { hasSyncedSnapshot } from './synced-files.ts';
 
 /**
  * What a folder is to the member on whose machine it lies. Only the simulator knows this; the node has to find out.
@@ -44,6 +45,11 @@ export class SimFolder {
   /** Whether a node on this folder is outside the cluster's history. The monitors and the clients do not see such a node. */
   get isStranger(): boolean {
     return this.kind === 'forked' || this.kind === 'other-life' || this.kind === 'clone';
+  }
+
+  /** Whether an entry is durable. A received snapshot is durable before the log has restarted after it. */
+  holds(index: number, term: Term | null): boolean {
+    return this.durability.holds(index, term) || hasSyncedSnapshot(this.memory, index);
   }
 
   /** All files at one instant, as in a snapshot of the volume. */

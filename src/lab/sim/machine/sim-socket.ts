@@ -34,6 +34,8 @@ export interface SimCarrier {
   carry(message: RaftMessage, sender: SimSocket): void;
   /** Called when a node reads a frame of a peer that is not a Raft message. */
   onPeerFrame(link: SimLink, text: string): void;
+  /** Called when a running process sends a frame that is not a Raft message. */
+  onFrameSent(link: SimLink, text: string): void;
 }
 
 const STATE = { connecting: 0, open: 1, closing: 2, closed: 3 } as const;
@@ -99,6 +101,7 @@ export class SimSocket implements FrameSocket {
   }
 
   send(text: string): void {
+    if (this.owner?.isAlive === true) this.#network.onFrameSent(this.link, text);
     this.transmit((receiver) => {
       if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open) this.#network.onPeerFrame(this.link, text);
       receiver.#emit('message', Buffer.from(text), false);

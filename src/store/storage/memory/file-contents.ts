@@ -18,6 +18,10 @@ export class FileContents {
     this.current = Buffer.from(bytes);
   }
 
+  get hasUnsyncedData(): boolean {
+    return this.changes.some((change) => 'bytes' in change && change.bytes.some((byte) => byte !== 0));
+  }
+
   apply(change: Change): void {
     this.changes.push(change);
     this.current = applyChange(this.current, change);

@@ -138,6 +138,12 @@ export class CrashableMemoryDisk implements Disk {
     return this.#contents(path).current;
   }
 
+  /** The durable content of a file; null if a power loss could take its name or some of its data. Zeros are not data. */
+  peekSynced(path: string): Buffer | null {
+    const contents = this.#durableNames.get(path);
+    return contents === undefined || contents.hasUnsyncedData ? null : contents.durable;
+  }
+
   exists(path: string): boolean {
     return this.#names.has(path) || this.#dirs.has(path);
   }
