@@ -25,7 +25,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   const records = `--records ${Math.ceil(keys / 5)}`;
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 18 + 14 * paired }],
-    cold: [{ command: `etcd --nodes 3 --rounds ${rounds + 1} --only cold`, seconds: 12 * (rounds + 1) }],
+    cold: [{ command: `etcd --nodes 3 --rounds ${rounds + 1} --only cold`, seconds: 20 * (rounds + 1) }],
     'etcd-api': [{ command: `${etcd('put:64,put-2k:64,get:64')} --etcd-api`, seconds: 18 + 6 * paired }],
     leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 4 * paired }],
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
