@@ -3,9 +3,9 @@ import fs from 'node:fs';
 import { registerHooks } from 'node:module';
 
 /** Without this place no node would diverge, and the test would say so. */
-const PLACE = 'this.#versions.put(key, value,';
+const PLACE = 'this.versions.put(key, value,';
 
-const withBug = (source) => String(source).replace(PLACE, "this.#versions.put(key, key === 'canary' ? value + '!' : value,");
+const withBug = (source) => String(source).replace(PLACE, "this.versions.put(key, key === 'canary' ? value + '!' : value,");
 
 // Node's loader reads the source.
 registerHooks({
