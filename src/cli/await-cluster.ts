@@ -3,16 +3,12 @@
 import { NoAnswerError } from '../base/cluster-error.ts';
 import { pause } from '../base/wait.ts';
 import type { ClusterDriver } from '../ops/cluster/driver.ts';
+import { isStopped } from '../ops/terminal/stopped-cluster.ts';
 import { type ConnectFailureCause, classifyConnectFailure } from '../store/net/connect-problem.ts';
 
 const RETRY_MS = 250;
 /** Waiting does not help with a wrong token or certificate. */
 const TEMPORARY_CAUSES: readonly ConnectFailureCause[] = ['not-listening', 'no-such-host', 'other'];
-
-/** Whether the nodes are processes of this machine, and none of them runs. */
-export function isStopped(driver: ClusterDriver): boolean {
-  return driver.actionGroups?.includes('process-faults') === true && driver.status().nodes.every(({ state }) => state === 'down');
-}
 
 /** Repeats `open` until a node runs. After the deadline, the last attempt decides. `leftMs` is what remains for the command. */
 export async function awaitCluster(

@@ -1,10 +1,8 @@
 /** Runs one command of the console from the command line: `put`, `get`, `fault kill leader`, `status`. */
 
 import { NoAnswerError } from '../base/cluster-error.ts';
-import { RpcError } from '../base/errors.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
-import { cliCommandForCluster } from '../ops/cluster/files/home.ts';
 import type { CommandArgs, CommandContext, CommandSpec } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { prepareCommand } from '../ops/commands/gate.ts';
@@ -18,7 +16,8 @@ import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
-import { awaitCluster, isStopped } from './await-cluster.ts';
+import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
+import { awaitCluster } from './await-cluster.ts';
 import { runExternalProgram } from './run-program.ts';
 
 const REFRESH_MS = 1_000;
@@ -130,17 +129,6 @@ function askToConfirm(
 ): Promise<boolean> {
   io.err.write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
   return confirm(io, consequence, '', signal);
-}
-
-/** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */
-function refuseStopped(driver: ClusterDriver): void {
-  if (!isStopped(driver)) return;
-  const { name, dir } = driver.status();
-  const start = dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');
-  throw new RpcError('NO_QUORUM', {
-    detail: `No node of '${name}' runs; nothing was sent. Start it with: ${start}`,
-    reason: 'cluster-stopped',
-  });
 }
 
 /** Reads the last value if it is `-`, and the statements of a `txn` that has none. */

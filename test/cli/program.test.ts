@@ -216,6 +216,13 @@ describe('invalid arguments', () => {
   });
 });
 
+it.each(['backup', 'export', 'import'])('%s says at once that it waits for a stopped cluster', async (command) => {
+  const input = '{"key":"a","value":"1"}\n';
+  const stopped = fakeCluster(clusterStatusOf(2, { states: { n1: 'down', n2: 'down' }, leader: null }));
+  expect((await cli([command, '-'], { cluster: stopped, input })).err).toMatch(/^No node of 'test' runs, .*raftkv-tui start/);
+  expect((await cli([command, '-'], { input })).err).not.toContain('No node');
+});
+
 describe('one-shots', () => {
   it('fail at once with advice if no node runs, and send nothing', async () => {
     const states = { n1: 'down', n2: 'down' } as const;

@@ -20,6 +20,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
@@ -44,6 +45,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     throw new UsageError(what, { next: 'name a file' });
   }
   const driver = await io.open(globals, { watch: false, readsNode: flags.from ?? undefined });
+  warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {

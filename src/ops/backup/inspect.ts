@@ -1,11 +1,11 @@
 /** `inspect DIR`: prints what a stopped node has on its disk. */
 
+import { basename } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
-import type { MarkedFormat } from '../../store/storage/format-mark.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -35,7 +35,7 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
   const rows = [
     ['node', `${owner.nodeId} of cluster ${owner.clusterId}`],
     ['data', data.dir],
-    ['format', describeFormat(data.formatMark)],
+    ['format', describeFormat(data)],
     ['term', hardState?.repairFrom == null ? vote : `${vote}; it repairs its log and has no vote`],
     ['log', `${range}, last of term ${last.term}, committed up to ${commitIndex} or more`],
     ['', `${formatCountWithNoun(segments.length, 'segment')}, ${formatByteSize(bytes)}`],
@@ -59,7 +59,8 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
 const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
   `${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}`;
 
-function describeFormat(mark: MarkedFormat | null): string {
+function describeFormat({ dir, formatMark: mark }: DataDirectoryInspection): string {
+  if (mark === null && /^old-\d{4}-/.test(basename(dir))) return 'unknown, because data that were set aside may lack their mark';
   if (mark === null) return '4 or older, which release 0.4.0 can open';
   return `${mark.format}, which needs release ${mark.release} or newer`;
 }

@@ -111,6 +111,9 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
     ...details,
     ...(plan === null ? [`  kept:      ${formatCountWithNoun(laterChanges, 'later change')}`] : []),
     ...describeResult(result, globals),
+    ...(plan === null && laterChanges > 0
+      ? ['  to load it again, stop the programs that write, delete all keys, and repeat this command']
+      : []),
     ...quotaNotes(backup, quotaOf(members)),
   ];
   const repeat = plan === null && { alreadyRestored: true, laterChanges };

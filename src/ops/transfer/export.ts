@@ -20,6 +20,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
+import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
@@ -34,6 +35,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     throw new UsageError('--json and the data cannot share standard output', { next: 'name a file' });
   }
   const driver = await io.open(globals, { watch: false });
+  warnIfStopped(invocation, driver);
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {

@@ -5,6 +5,7 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { userStateDir } from '../terminal/settings-file.ts';
+import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { checkpointPath, removeImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { dryRun } from './dry-run.ts';
 import type { Item } from './formats/items.ts';
@@ -33,6 +34,7 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     source = await openImportSource(path, statImportFile(path), io.input, interrupt.signal);
     const reader = await openReader(path, source, wanted);
     driver = await io.open(globals, { watch: false });
+    warnIfStopped(invocation, driver);
     const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
     const checkpoint = checkpointOf(invocation, source, driver);
     const resume = await loadImportResumeState(driver.kv, flags.restart ? null : checkpoint, reader);

@@ -8,8 +8,8 @@ import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES }
 import { cli } from '../../cli/fake-io.ts';
 import { CLUSTER, NODE } from '../../support/log-world.ts';
 
-async function createDataFolder(mark: Buffer | null): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), 'raftkv-inspect-'));
+async function createDataFolder(mark: Buffer | null, prefix = 'raftkv-inspect-'): Promise<string> {
+  const dir = await mkdtemp(join(tmpdir(), prefix));
   onTestFinished(() => rm(dir, { recursive: true, force: true }));
   const hardState = { term: asTerm(0), votedFor: null, repairFrom: null };
   const copy = encodeHardStateCopy(
@@ -32,4 +32,9 @@ it.each([
   const dir = await createDataFolder(mark);
   expect(/^format +(.*)$/m.exec((await cli(['inspect', dir])).out)?.[1]).toBe(text);
   expect(JSON.parse((await cli(['inspect', dir, '--json'])).out)).toHaveProperty('formatMark', formatMark);
+});
+
+it('promises no release for data that were set aside without their mark', async () => {
+  const dir = await createDataFolder(null, 'old-2026-');
+  expect((await cli(['inspect', dir])).out).toMatch(/^format +unknown, /m);
 });

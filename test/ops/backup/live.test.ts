@@ -99,6 +99,7 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   await put('n1', 'later');
   for (const flags of [[], ['--replace']])
     expect((await live('restore', file, '--yes', ...flags)).out).toMatch(/^already restored 1 key.*kept: +1 later change\n/s);
+  expect((await live('restore', file, '--yes', '--replace')).out).toContain('to load it again, stop the programs that write');
   await has('n1', 'later');
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
