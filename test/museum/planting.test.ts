@@ -18,6 +18,13 @@ describe('the museum', () => {
     expect(undeclaredIn(new Map([['moved.ts', 'export const found = () => moved;']]))).toContain('moved');
   });
 
+  it('uses only private members that the planted file declares', () => {
+    const findMissing = (text: string) =>
+      [...new Set(text.match(/(?<=this\.)#\w+/g))].filter((name) => !new RegExp(`[\\s*]${name}\\b`).test(text));
+    const missing = BUGS.flatMap((bug) => [...mutatedFiles(bug).values()].flatMap(findMissing).map((name) => [bug.name, name]));
+    expect(missing).toEqual([]);
+  });
+
   it('has each exhibit once', () => {
     expect(new Set(BUGS.map(({ name }) => name)).size).toBe(BUGS.length);
     expect(BUGS.every(({ name }) => /^[a-z][a-z0-9-]+$/.test(name))).toBe(true);

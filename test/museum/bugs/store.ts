@@ -116,7 +116,7 @@ export const STORE_BUGS: readonly Bug[] = [
         file: 'store/replica/state-exchange.ts',
         find: 'const verdict = this.#comparison.verdict(',
         replace:
-          "const isLeader = 'role' in this.#replica.coreStatus() && Object(this.#replica.coreStatus()).role === 'leader';\n    const verdict = isLeader ? null : this.#comparison.verdict(",
+          "const isLeader = 'role' in this.#core.status() && Object(this.#core.status()).role === 'leader';\n    const verdict = isLeader ? null : this.#comparison.verdict(",
       },
     ],
     caught: {
