@@ -48,6 +48,8 @@ export class RaftCore {
   /** Whether the combined effects of all inputs so far have been processed, as they must be before a Ready. */
   #isSettled = false;
   #lastTicket: ReadIndexTicket = 0;
+  /** The time of the last tick that found the disk stuck. */
+  #stalledAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: RaftCoreOptions) {
     this.#state = new RaftState(options, {
@@ -189,6 +191,7 @@ export class RaftCore {
   }
 
   #tick(): void {
+    if (this.#state.storageStalled) this.#stalledAt = this.#state.now;
     this.#state.hellos.tick();
     if (!this.#state.emptyDisk.isHeldBack) this.#role.tick();
   }
@@ -205,14 +208,17 @@ export class RaftCore {
       durability.tryAgain();
       return;
     }
-    const { hardState, oldestHandedAt } = durability;
+    const { hardState } = durability;
+    const handedAt = durability.oldestHandedAt ?? now;
     if (input.type === 'no-room') durability.refuse(input.seq, now);
     else {
       durability.confirm(input.seq, now);
       emptyDisk.onPersisted();
     }
     // A new term or vote has reached the disk. The election timeout starts again, since the other voters must write theirs too.
-    if (durability.hardState !== hardState && leaderHint === null) timer.allowForDisks(now, now - (oldestHandedAt ?? now));
+    // The time of a write that was stuck says nothing about their disks.
+    const wasStuck = this.#stalledAt > handedAt;
+    if (durability.hardState !== hardState && leaderHint === null && !wasStuck) timer.allowForDisks(now, now - handedAt);
     // A full disk still stores the term and the vote, so the role hears of a refused write too.
     this.#role.onPersisted();
   }

@@ -11,8 +11,11 @@ import type { RandomSource } from '../../base/random.ts';
 
 /** An ordinary failover may take this many terms, because candidates can split the votes. */
 const USUAL_TERMS = 3;
-/** A disk that takes longer than two election timeouts counts as stuck, so waiting longer gains no vote. */
-const MAX_BACKOFF_TIMEOUTS = 2;
+/**
+ * A voter may have to write a term and then its vote. Each takes four operations, and a disk that needs two election timeouts for
+ * one operation counts as stuck. So waiting longer gains no vote.
+ */
+const MAX_ALLOWANCE_TIMEOUTS = 16;
 /** A wider random range would cost more time than the split votes that it prevents. */
 const MAX_SPREAD_FACTOR = 6;
 
@@ -119,12 +122,10 @@ export class ElectionTimer {
    * each further term without a leader gives them more.
    */
   allowForDisks(now: Millis, writeMs: number): void {
-    // The others do not wait for a disk that was stuck.
-    if (writeMs >= 2 * this.#electionMs) return;
-    const failedTerms = Math.max(0, this.#termsWithoutLeader - USUAL_TERMS);
-    const backoffMs = Math.min(failedTerms, MAX_BACKOFF_TIMEOUTS) * this.#electionMs;
+    const failedTerms = this.#termsWithoutLeader - USUAL_TERMS;
+    const backoffMs = failedTerms > 0 ? 2 ** (failedTerms - 1) * this.#electionMs : 0;
     this.#startedAt = now;
-    this.#allowanceMs = Math.max(2 * writeMs, backoffMs);
+    this.#allowanceMs = Math.min(Math.max(2 * writeMs, backoffMs), MAX_ALLOWANCE_TIMEOUTS * this.#electionMs);
     this.#widenSpread();
   }
 

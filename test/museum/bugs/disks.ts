@@ -166,8 +166,8 @@ export const DISK_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/election-timer.ts',
-        find: 'if (writeMs >= 2 * this.#electionMs) return;',
-        replace: 'if (writeMs >= 0) return;',
+        find: 'const failedTerms =',
+        replace: 'if (writeMs >= 0) return;\n    const failedTerms =',
       },
       {
         file: 'store/raft/state.ts',

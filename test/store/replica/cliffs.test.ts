@@ -1,6 +1,6 @@
 /**
  * Searches for cliffs: doubles one cost at a time under steady writes, as long as a write fits well into its deadline.
- * docs/internals/limits.md says where service ends.
+ * At each step, the cluster must also replace its leader. docs/internals/limits.md says where service ends.
  */
 import { describe, expect, it } from 'vitest';
 import { BYTES_PER_MS, onLinks, putBurst, putSteadily, throughFollower, type World } from '../../support/narrow-links.ts';
@@ -20,6 +20,7 @@ interface Place {
 }
 
 const WRITES = 40;
+const FAILOVER_MS = 15_000;
 
 /** The steps of each cost, each twice as costly as the one before. `npm test` takes only the last two. */
 const SWEEPS = {
@@ -37,22 +38,33 @@ const PLACES: readonly Place[] = [
   { nodes: 3, at: 'follower' },
 ];
 
+const createValue = ({ valueBytes = 100 }: Costs): string => 'x'.repeat(valueBytes);
+
 async function measure(nodes: number, costs: Costs, run: (world: World) => Promise<number>): Promise<number> {
   const { diskMs = 0, megabits, roundTripMs = 2 } = costs;
   let result = 0;
   const test = async (world: World): Promise<void> => {
     for (const { disk } of world.cluster.voters) disk.slow([diskMs, diskMs]);
     result = await run(world);
+    if (nodes > 1) await failOver(world, costs);
   };
   await onLinks(megabits === undefined ? null : megabits * BYTES_PER_MS, test, { nodes, roundTripMs });
   return result;
+}
+
+/** Kills the leader, while links and disks may still have a backlog. The others must then store a value. */
+async function failOver({ cluster, kv, leader, machine }: World, costs: Costs): Promise<void> {
+  machine.blockedNode = null;
+  (cluster.leader() ?? leader).crash();
+  const put = kv.put('after', createValue(costs), { deadlineMs: FAILOVER_MS });
+  await expect(put, `a failover with ${JSON.stringify(costs)}`).resolves.toBeDefined();
 }
 
 /** How many of ten puts a second succeed within the default deadline. */
 function countCompleted({ at, nodes }: Place, costs: Costs): Promise<number> {
   return measure(nodes, costs, async (world) => {
     const kv = at === 'leader' ? world.kv : throughFollower(world)();
-    const value = 'x'.repeat(costs.valueBytes ?? 100);
+    const value = createValue(costs);
     const outcomes = await putSteadily(kv, world.pause, { count: WRITES, everyMs: 100, value });
     return outcomes.filter((outcome) => outcome === 'ok').length;
   });

@@ -46,3 +46,34 @@ it('lets an only voter serve reads while its disk hangs, and finish the write af
     },
     { nodes: 1 },
   ));
+
+it.each([
+  { delaysMs: [300, 300], limitMs: 5_000 },
+  { delaysMs: [950, 950], limitMs: 10_000 },
+  { delaysMs: [950, 950, 950, 950], limitMs: 30_000 },
+  { delaysMs: [0, 950], limitMs: 30_000 },
+])('replaces a dead leader while disk operations take $delaysMs ms on the other nodes', ({ delaysMs, limitMs }) =>
+  onLinks(
+    null,
+    async ({ cluster, followers, leader, pause }) => {
+      for (const [at, ms] of delaysMs.entries()) followers[at]?.disk.slow([ms, ms]);
+      leader.crash();
+      for (let ms = 0; ms < limitMs && cluster.leader() === null; ms += 100) await pause(100);
+      expect(followers).toContain(cluster.leader());
+    },
+    { nodes: delaysMs.length + 1, roundTripMs: 2 },
+  ),
+);
+
+it('begins no further term while the disks hang, and elects a leader soon afterwards', () =>
+  onLinks(null, async ({ kv, cluster, followers, leader, pause }) => {
+    const term = leader.replica?.term ?? 0;
+    for (const { disk } of followers) disk.hang(true);
+    leader.crash();
+    await pause(10_000);
+    expect(followers.map(({ replica }) => replica?.coreStatus())).toMatchObject(
+      Array(2).fill({ role: 'follower', term: term + 1 }),
+    );
+    for (const { disk } of cluster.voters) disk.hang(false);
+    await expect(kv.put('k', 'v', { deadlineMs: 3_000 })).resolves.toBeDefined();
+  }));
