@@ -22,6 +22,8 @@ export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOp
   readonly isBackground?: boolean;
   /** A write of a call that began before `end()`, which therefore waits for it. */
   readonly isPending?: boolean;
+  /** A range without values must still have the leases of its keys, which etcd 3.7 leaves out. */
+  readonly needsLeases?: boolean;
 }
 
 export interface RetryUnknownOptions extends CallOptions {

@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
+import { Locks } from '../../src/client/lock/locks.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent, DriverCapability } from '../../src/ops/cluster/driver.ts';
 import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
 import { withNodeFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
@@ -135,6 +136,16 @@ export function describeDriverContract(
     expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([null]);
     await expect(subject.run(kv.put('t/a', '1', { lease }))).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
     expect(await subject.run(kv.deleteRange({ prefix: 't/' }))).toMatchObject({ deleted: 2 });
+  });
+
+  it.runIf(isWritable)('grants a lock to one holder at a time', async () => {
+    const locks = new Locks(driver.kv);
+    const first = await subject.run(locks.acquire('job', '', { deadlineMs: PATIENCE_MS }));
+    expect(await subject.run(locks.tryAcquire('job', '', {}))).toBeNull();
+    await subject.run(first.release());
+    const second = await subject.run(locks.acquire('job', '', { deadlineMs: PATIENCE_MS }));
+    expect(second.token).toBeGreaterThan(first.token);
+    await subject.run(second.release());
   });
 
   it('gives the rows of a log in order, no more than it is asked for', async () => {

@@ -46,15 +46,20 @@ export async function putClaim(
 ): Promise<Claim | null> {
   if (lease.alias !== undefined) return null;
   const key = claimKey(name, lease.id);
-  const read = { range: { prefix: key, limit: 1, keysOnly: true } };
+  // Without the value, etcd 3.7 would leave out the lease too.
+  const read = { range: { prefix: key, limit: 1 } };
   const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
   const explain = (error: unknown): never => {
     if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE' || Buffer.byteLength(key) <= LIMITS.keyBytes) throw error;
     throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes` });
   };
   const options: RouteOptions = { signal, isBackground: true };
-  const stored = (await kv.transaction(request, options).catch(explain)).results.at(-1)?.kvs?.[0];
-  return stored?.lease === lease.id ? stored : null;
+  const { results, succeeded } = await kv.transaction(request, options).catch(explain);
+  const stored = results.at(-1)?.kvs?.[0];
+  if (stored?.lease === lease.id) return stored;
+  // Another lease would fare no better, and each attempt writes.
+  if (succeeded) throw new Error(`The store has written the claim ${key}, but does not show its lease, which locks need.`);
+  return null;
 }
 
 /** The claims on a name, the owner's first. */
@@ -63,11 +68,12 @@ export function listClaims(
   name: string,
   { keysOnly = false, ...options }: CallOptions & { readonly keysOnly?: boolean } = {},
 ): Promise<{ readonly claims: readonly KeyValue[]; readonly revision: number }> {
+  const reading: RouteOptions = { ...options, needsLeases: true };
   return retryReadWhenCompacted(async () => {
     const claims: KeyValue[] = [];
     let revision = 0;
     // Only keys that continue with a sign or a hexadecimal digit can be claims.
-    for await (const page of readRangePages(kv, { start: `${name}/-`, end: `${name}/g`, keysOnly }, options)) {
+    for await (const page of readRangePages(kv, { start: `${name}/-`, end: `${name}/g`, keysOnly }, reading)) {
       claims.push(...page.kvs.filter((each) => isClaimOn(name, each, page)));
       revision = page.revision;
     }

@@ -6,7 +6,7 @@
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
-import type { KvClient, Written } from '../../client/kv-client.ts';
+import type { KvClient, PutOrDeleteEvent, ReadOptions, Written } from '../../client/kv-client.ts';
 import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
@@ -435,6 +435,15 @@ export interface Dialect {
   readonly cannotRefill?: boolean;
 }
 
+export interface ReplayQuery {
+  readonly keys: { readonly key: string } | { readonly prefix: string };
+  readonly from: number;
+  readonly last: number;
+}
+
+/** Passes the changes of these revisions to `onChange`, oldest first. Resolves with false if the newest ones have not arrived. */
+export type Replay = (query: ReplayQuery, options: ReadOptions, onChange: (event: PutOrDeleteEvent) => void) => Promise<boolean>;
+
 /** For an engine that has its own snapshot file. `backup` cannot read a single node of it. */
 export interface EngineSnapshots {
   readonly engineName: string;
@@ -478,6 +487,8 @@ export interface ClusterDriver {
   readonly followMessages?: (onChange: () => void) => MessageFeed;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. */
   readonly usage?: (prefix: string, options?: UsageOptions) => Promise<KeyStorageUsageByPrefix>;
+  /** For an engine whose watches do not report their progress. */
+  readonly replay?: Replay;
   readonly clients?: () => Promise<ClientList>;
   /** Asks each node that answers for its credentials, with the admin token. */
   readonly audit?: (timeoutMs: number) => Promise<ClusterAudit>;

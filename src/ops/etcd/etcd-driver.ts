@@ -17,6 +17,7 @@ import type {
   EngineSnapshots,
   FaultLimits,
   KeyStorageUsageByPrefix,
+  Replay,
   UsageOptions,
 } from '../cluster/driver.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
@@ -25,6 +26,7 @@ import { EtcdClusterObserver, type EtcdClusterObserverOptions } from './cluster-
 import { compareMembers } from './compare-members.ts';
 import { etcdClient } from './keys/etcd-kv.ts';
 import { measureEtcdKeyTreeLevel, readEtcdKeyTreeLevel } from './keys/key-tree.ts';
+import { replayEtcdChanges } from './keys/replay.ts';
 import { maintenanceHandlers } from './maintenance.ts';
 import { streamSnapshot } from './snapshot.ts';
 import { ETCD_FAULT_LIMITS } from './unsupported-faults.ts';
@@ -129,6 +131,8 @@ export class EtcdDriver implements ClusterDriver {
 
   readonly usage = (prefix: string, { needsBytes, signal }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> =>
     needsBytes === true ? measureEtcdKeyTreeLevel(this.kv, prefix, signal) : readEtcdKeyTreeLevel(this.kv, prefix);
+
+  readonly replay: Replay = (query, options, onChange) => replayEtcdChanges(this.#options.caller, query, options, onChange);
 
   readonly compareData = async (signal: AbortSignal): Promise<void> => {
     const { store } = this.#observer;

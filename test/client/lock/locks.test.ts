@@ -28,6 +28,17 @@ async function untilClaims(service: FakeService, name: string, count: number): P
 }
 
 describe('a lock', () => {
+  it('fails after one write if the store does not show the lease of its claim', async () => {
+    const client = (await startStore()).connect();
+    const transaction = client.transaction.bind(client);
+    const write = vi.spyOn(client, 'transaction').mockImplementation(async (...args) => {
+      const result = JSON.stringify(await transaction(...args));
+      return JSON.parse(result, (name, value) => (name === 'lease' ? undefined : value));
+    });
+    await expect(client.lock('job', { deadlineMs: 10_000 })).rejects.toThrow('does not show its lease');
+    expect(write).toHaveBeenCalledOnce();
+  });
+
   it('is held by one after the other, in the order of arrival, with growing tokens', async () => {
     const { connect, service } = await startStore();
     const held: string[] = [];

@@ -27,7 +27,7 @@ import { flag, parseIntegerInRange } from '../flag.ts';
 import { formatCommand } from './change/advice.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
-import { formatChangedValue, readRecentChanges, readTimes } from './recent-changes.ts';
+import { formatChangedValue, INCOMPLETE_LIST, readRecentChanges, readTimes } from './recent-changes.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
@@ -92,10 +92,15 @@ async function listPrefixHistory(
     throw new UsageError('history takes either a key or --prefix', { next: 'write history KEY, or history --prefix P' });
   const [started, options, { before }] = [performance.now(), readOptions(context, args), args.flags];
   const limit = (args.flags.limit ?? DEFAULT_VERSIONS) || Number.POSITIVE_INFINITY;
-  const { changes, more, since, revision } = await readRecentChanges(context.driver, { prefix, limit, before }, options);
+  const { changes, more, since, revision, isComplete } = await readRecentChanges(
+    context.driver,
+    { prefix, limit, before },
+    options,
+  );
   const times = await readTimes(context.driver, changes, options);
   const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
-  const extent = more ? `for older changes, add --before ${since}` : compacted;
+  const older = more ? `for older changes, add --before ${since}` : compacted;
+  const extent = isComplete ? older : INCOMPLETE_LIST;
   const rows = changes.map((change) => [
     String(change.revision),
     quoteConsoleShellWord(change.key),
@@ -105,11 +110,12 @@ async function listPrefixHistory(
   return noteReadablePart(context.driver, prefix, {
     lines: rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
     raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
-    json: { prefix, changes: changes.map(watchEventToJson), more, since, revision },
+    json: { prefix, changes: changes.map(watchEventToJson), more, since, revision, ...(!isComplete && { incomplete: true }) },
     table: { columns: ['REV', 'KEY', 'VALUE', 'TIME'], rows },
     exit: rows.length === 0 ? 3 : 0,
     trailer: `rev ${revision}  ${extent}  ${formatElapsedTime(performance.now() - started)}`,
     ...(since > 1 && { notice: extent }),
+    ...(!isComplete && { exit: 1, notice: extent }),
   });
 }
 

@@ -4,18 +4,17 @@ import { RpcError } from '../../../base/errors.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
 import type { Watch } from '../../../client/watch/watch.ts';
-import type { ClusterDriver } from '../../cluster/driver.ts';
-import { untilSilent } from '../../cluster/until-silent.ts';
+import type { ClusterDriver, Replay } from '../../cluster/driver.ts';
 
 /** A history without a limit is searched only this far back. */
 const MAX_SEARCHED_REVISIONS = 10_000;
-/** etcd does not say when it has sent all old events, so this long a silence counts as their end. */
-const SILENCE_MS = 1_000;
 const DEFAULT_DEADLINE_MS = 5_000;
 /** Under steady writes, the history may be compacted further while the watch opens. */
 const MAX_ATTEMPTS = 8;
 /** The time of each revision costs a request. */
 const MAX_TIMED_REVISIONS = 50;
+
+export const INCOMPLETE_LIST = 'the list is incomplete, because the newest changes have not arrived in time; raise --deadline';
 
 export interface ChangeQuery {
   readonly prefix: string;
@@ -32,19 +31,25 @@ export interface RecentChanges {
   /** All changes from this revision on are listed. */
   readonly since: number;
   readonly revision: number;
+  /** False if the newest changes are missing. */
+  readonly isComplete: boolean;
 }
 
 export async function readRecentChanges(driver: ClusterDriver, query: ChangeQuery, options: ReadOptions): Promise<RecentChanges> {
   const { revision } = await driver.kv.range({ prefix: query.prefix, countOnly: true }, options);
   const last = Math.min(revision, (query.before ?? Number.POSITIVE_INFINITY) - 1);
   const first = driver.dialect?.keepsWholeHistory ? Math.max(1, last - MAX_SEARCHED_REVISIONS + 1) : 1;
+  const replay = driver.replay ?? replayByWatch(driver.kv);
   let from = first;
   for (let attempt = 0; ; attempt += 1) {
     try {
-      const found = await collect(from > last ? [] : replay(driver.kv, query.prefix, [from, last], options), query.limit);
+      const newest = new NewestRevisions(query.limit);
+      const keys = { prefix: query.prefix };
+      const isComplete = from > last || (await replay({ keys, from, last }, options, (event) => newest.add(event)));
       options.signal?.throwIfAborted();
-      const since = found.isCut ? (found.changes.at(-1)?.revision ?? from) : from;
-      return { changes: found.changes, more: found.isCut || (from === first && first > 1), since, revision };
+      const { changes, isCut } = newest;
+      const since = isCut ? (changes.at(-1)?.revision ?? from) : from;
+      return { changes, more: isCut || (from === first && first > 1), since, revision, isComplete };
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS) throw error;
       from = Math.max(from, error.data.compactedBelow ?? from) + 4 ** attempt;
@@ -53,46 +58,52 @@ export async function readRecentChanges(driver: ClusterDriver, query: ChangeQuer
 }
 
 /** Keeps the newest revisions that hold `limit` changes. */
-async function collect(
-  events: AsyncIterable<PutOrDeleteEvent> | Iterable<PutOrDeleteEvent>,
-  limit: number,
-): Promise<{ readonly changes: readonly PutOrDeleteEvent[]; readonly isCut: boolean }> {
-  const revisions: PutOrDeleteEvent[][] = [];
-  let [count, isCut] = [0, false];
-  for await (const event of events) {
+class NewestRevisions {
+  isCut = false;
+  readonly #revisions: PutOrDeleteEvent[][] = [];
+  readonly #limit: number;
+  #count = 0;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  get changes(): readonly PutOrDeleteEvent[] {
+    return this.#revisions.toReversed().flat();
+  }
+
+  add(event: PutOrDeleteEvent): void {
+    const revisions = this.#revisions;
     if (revisions.at(-1)?.[0]?.revision !== event.revision) revisions.push([]);
     revisions.at(-1)?.push(event);
-    count += 1;
-    if (count - (revisions[0]?.length ?? 0) < limit) continue;
-    count -= revisions.shift()?.length ?? 0;
-    isCut = true;
+    this.#count += 1;
+    if (this.#count - (revisions[0]?.length ?? 0) < this.#limit) return;
+    this.#count -= revisions.shift()?.length ?? 0;
+    this.isCut = true;
   }
-  return { changes: revisions.reverse().flat(), isCut };
 }
 
 const reportsProgress = (events: AsyncIterable<PutOrDeleteEvent>): events is Watch => 'nextBatch' in events;
 
-async function* replay(
-  kv: KvClient,
-  prefix: string,
-  [from, last]: readonly [number, number],
-  { signal, deadlineMs = DEFAULT_DEADLINE_MS }: ReadOptions,
-): AsyncGenerator<PutOrDeleteEvent> {
-  const ended = new AbortController();
-  const watching = {
-    deadlineMs,
-    maxOutageMs: deadlineMs,
-    signal: AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]),
-  };
-  try {
-    const watch = kv.watch({ prefix, fromRevision: from }, watching);
-    for await (const event of reportsProgress(watch) ? untilRevision(watch, last) : untilSilent(watch, SILENCE_MS)) {
-      if (event.revision > last) return;
-      yield event;
+function replayByWatch(kv: KvClient): Replay {
+  return async ({ keys, from, last }, { signal, deadlineMs = DEFAULT_DEADLINE_MS }, onChange) => {
+    const ended = new AbortController();
+    const watching = {
+      deadlineMs,
+      maxOutageMs: deadlineMs,
+      signal: AbortSignal.any(signal ? [signal, ended.signal] : [ended.signal]),
+    };
+    try {
+      const watch = kv.watch({ ...keys, fromRevision: from }, watching);
+      for await (const event of reportsProgress(watch) ? untilRevision(watch, last) : watch) {
+        if (event.revision > last) break;
+        onChange(event);
+      }
+      return true;
+    } finally {
+      ended.abort();
     }
-  } finally {
-    ended.abort();
-  }
+  };
 }
 
 async function* untilRevision(watch: Watch, last: number): AsyncGenerator<PutOrDeleteEvent> {

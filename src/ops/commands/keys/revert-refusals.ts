@@ -1,6 +1,7 @@
 /** Refuses a revert that lacks its revision or names no key, and shows the way to the line that works. */
 
-import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { isTransient, RpcError } from '../../../base/errors.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -11,7 +12,7 @@ import { isCompacted, type KeySelection, rangeOf } from './change/selection.ts';
 import { listSome } from './change/wording.ts';
 import { describeFolder, findFolder, listPossibleFolders } from './folder.ts';
 import { shorten } from './key-preview.ts';
-import { readRecentChanges, readTimes } from './recent-changes.ts';
+import { INCOMPLETE_LIST, readRecentChanges, readTimes } from './recent-changes.ts';
 
 const LISTED_REVISIONS = 10;
 const READ_CHANGES = 1_000;
@@ -31,7 +32,10 @@ async function readRevisions({ context, options, scope }: TypedRevert): Promise<
   const revisions = new Map<number, Map<string, PutOrDeleteEvent>>();
   const read = ({ name }: KeySelection): ReturnType<typeof readRecentChanges> =>
     readRecentChanges(context.driver, { prefix: name, limit: READ_CHANGES, before: null }, options);
-  const changes = (await Promise.all(scope.map(read))).flatMap((found) => found.changes);
+  const lists = await Promise.all(scope.map(read));
+  // A revision from such a list would also take back the changes that are missing from it.
+  if (lists.some(({ isComplete }) => !isComplete)) throw new ClusterError(INCOMPLETE_LIST);
+  const changes = lists.flatMap((found) => found.changes);
   for (const change of changes.filter(({ key }) => scope.some((each) => isIn(key, each))))
     revisions.set(change.revision, (revisions.get(change.revision) ?? new Map()).set(change.key, change));
   return [...revisions].sort(([a], [b]) => b - a).map(([, byKey]) => [...byKey.values()]);
@@ -104,7 +108,11 @@ export async function unknownKeyError(typed: TypedRevert, name: string): Promise
     scope: [{ name: folder, isPrefix: true }],
   }));
   // A token may be allowed to read the key, but not the prefix.
-  const found = await Promise.all(candidates.map((each) => readRevisions(each).catch(() => [])));
+  const ignoreRefusal = (error: unknown): [] => {
+    if (error instanceof RpcError && !isTransient(error)) return [];
+    throw error;
+  };
+  const found = await Promise.all(candidates.map((each) => readRevisions(each).catch(ignoreRefusal)));
   const at = existing === null ? found.findIndex(({ length }) => length > 0) : 0;
   const folder = candidates[at];
   if (folder !== undefined) return refusalOf(folder, describeFolder(name), found[at] ?? []);

@@ -15,6 +15,7 @@ import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } fro
 import { EtcdKeyHistory } from './key-history.ts';
 import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from './last-keys.ts';
 import { leaseCalls } from './leases.ts';
+import { replayEtcdChanges } from './replay.ts';
 import { decodeTransaction, encodeTransaction } from './transaction.ts';
 import { watchEtcdKeys } from './watch-keys.ts';
 
@@ -45,7 +46,7 @@ export function etcdClient(caller: EtcdCaller): KvClient {
   });
   const histories = new EtcdKeyHistory({
     get: (key, options) => kv.get(key, options),
-    watch: (query, options) => watchEtcdKeys(caller, query, { ...options, needsLeader: false }),
+    replay: (query, options, onChange) => replayEtcdChanges(caller, query, { ...options, needsLeader: false }, onChange),
   });
   return kv;
 }
@@ -101,6 +102,9 @@ async function range(caller: EtcdCaller, query: RangeQuery, options: ReadOptions
     const request = { ...encodeRange(query), limit, keys_only: query.keysOnly, count_only: query.countOnly };
     const response = await read(caller, request, options);
     const { count, kvs, more } = response;
+    // Members may run different releases, so only the response itself can show that it has leases.
+    if (query.keysOnly && options.needsLeases === true && kvs.length > 0 && kvs.every(({ lease }) => lease === 0))
+      return await range(caller, { ...query, keysOnly: false }, options);
     return { kvs: kvs.map(decodeKeyValue), count: Number(count), more, revision: options.revision ?? revisionOf(response) };
   } catch (error) {
     // etcd limits a page by its keys only, not by its bytes.

@@ -8,7 +8,7 @@ import type {
   KvClient,
   ReadOptions,
 } from '../../../client/kv-client.ts';
-import { untilSilent } from '../../cluster/until-silent.ts';
+import type { Replay } from '../../cluster/driver.ts';
 
 /** Maximum number of key versions in one response. Each version costs a request to etcd. */
 const MAX_VERSIONS = 20;
@@ -16,8 +16,8 @@ const MAX_VERSIONS = 20;
 const REMEMBERED_VERSIONS = 500;
 /** Revisions before a key's creation that are searched for its last deletion. etcd reads all of them. */
 const DELETION_SEARCH_REVISIONS = 1_000;
-/** Milliseconds without an event after which an etcd watch is assumed to have sent all old events. */
-const SILENCE_MS = 300;
+
+type Source = Pick<KvClient, 'get'> & { readonly replay: Replay };
 
 /** `version` is null if it cannot be read: revisions below `compactedBelow` may have been compacted. */
 type Predecessor =
@@ -25,10 +25,10 @@ type Predecessor =
   | { readonly version: null; readonly compactedBelow: Revision };
 
 export class EtcdKeyHistory {
-  readonly #kv: Pick<KvClient, 'get' | 'watch'>;
+  readonly #kv: Source;
   readonly #predecessors = new Map<string, Predecessor>();
 
-  constructor(kv: Pick<KvClient, 'get' | 'watch'>) {
+  constructor(kv: Source) {
     this.#kv = kv;
   }
 
@@ -38,8 +38,7 @@ export class EtcdKeyHistory {
     const { kv, revision } = await this.#kv.get(key, readOptions);
     const max = limit === 0 ? MAX_VERSIONS : Math.min(limit, MAX_VERSIONS);
     const versions: KeyVersionWithOptionalOrigin[] = [];
-    let next: Predecessor =
-      kv === null ? await this.#lastDeletion(key, asRevision(revision + 1), options) : { version: putOf(kv) };
+    let next: Predecessor = kv === null ? await this.#lastDeletion(key, asRevision(revision), options) : { version: putOf(kv) };
     while (next.version !== null && versions.length < max) {
       versions.push(next.version);
       next = await this.#before(key, next.version, options);
@@ -70,29 +69,24 @@ export class EtcdKeyHistory {
     }
   }
 
-  /** Finds the last deletion of an etcd key before revision `before`, at which the key did not exist. */
+  /** Finds the last deletion of an etcd key up to revision `last`, at which the key was missing or was created. */
   async #lastDeletion(
     key: string,
-    before: Revision,
+    last: Revision,
     options: ReadOptions,
-    from = Math.max(1, before - DELETION_SEARCH_REVISIONS),
+    from = Math.max(1, last - DELETION_SEARCH_REVISIONS),
   ): Promise<Predecessor> {
-    const ended = new AbortController();
     let deletion: Revision | null = null;
     try {
-      const signal = options.signal === undefined ? ended.signal : AbortSignal.any([options.signal, ended.signal]);
-      const events = this.#kv.watch({ key, fromRevision: from }, { ...options, signal });
-      for await (const { revision, type } of untilSilent(events, SILENCE_MS)) {
-        if (revision >= before) break;
+      const isComplete = await this.#kv.replay({ keys: { key }, from, last }, options, ({ revision, type }) => {
         if (type === 'delete') deletion = asRevision(revision);
-      }
+      });
+      if (!isComplete) throw new RpcError('NO_QUORUM', { detail: "etcd has not sent the key's older versions in time." });
     } catch (error) {
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
-      const { compactedBelow = before } = error.data;
-      if (compactedBelow > from && compactedBelow < before) return this.#lastDeletion(key, before, options, compactedBelow);
+      const { compactedBelow = last + 1 } = error.data;
+      if (compactedBelow > from && compactedBelow <= last) return this.#lastDeletion(key, last, options, compactedBelow);
       return { version: null, compactedBelow: asRevision(compactedBelow) };
-    } finally {
-      ended.abort();
     }
     if (deletion !== null) return { version: { type: 'delete', revision: deletion, key, origin: null } };
     return { version: null, compactedBelow: asRevision(from === 1 ? 0 : from) };

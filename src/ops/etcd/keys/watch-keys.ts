@@ -3,22 +3,31 @@ import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import type { PutOrDeleteEvent, WatchOptions, WatchQuery } from '../../../client/kv-client.ts';
-import type { Event, WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
+import type { Event, Int64, WatchResponse } from '../../../store/etcd-proto/generated/messages.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import { classifyEtcdFailure, EtcdCallError, GRPC_CODES } from '../transport/call-error.ts';
-import { decodeKeyValue, encodeRange, revisionOf } from './key-codec.ts';
+import type { Request, StreamObserver } from '../transport/channel.ts';
+import { SilenceMeter, type SilenceOptions } from '../transport/silence-meter.ts';
+import { decodeKeyValue, type EtcdRange, encodeRange, revisionOf } from './key-codec.ts';
 
 const RETRY_MS = 200;
 const CONNECT_MS = 2_000;
 
-/** With `needsLeader`, the watch leaves a member that has no leader, since such a member gets no changes. */
+interface EtcdWatchOptions extends WatchOptions {
+  /** The watch leaves a member that has no leader, since such a member gets no changes. */
+  readonly needsLeader?: boolean;
+  /** The watch ends with the response that reaches this revision. */
+  readonly lastRevision?: number;
+  readonly silence?: SilenceOptions;
+}
+
 export async function* watchEtcdKeys(
   caller: EtcdCaller,
   query: WatchQuery,
-  options: WatchOptions & { readonly needsLeader?: boolean },
+  options: EtcdWatchOptions,
 ): AsyncGenerator<PutOrDeleteEvent> {
   const { deadlineMs = ETCD_DEADLINE_MS, maxOutageMs = Number.POSITIVE_INFINITY, needsLeader = true } = options;
-  const { signal } = options;
+  const { signal, silence, lastRevision = Number.POSITIVE_INFINITY } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const { transport } = caller;
   const range = encodeRange(query);
@@ -35,8 +44,8 @@ export async function* watchEtcdKeys(
       // Renews an expired token, which etcd would report to a watch as a missing permission.
       if (transport.hasLogin) await transport.call(address, 'Range', { ...ownKey, serializable: true }, timing);
       const create_request = { ...range, start_revision: next, prev_kv: query.previous, progress_notify: true };
-      for await (const response of transport.stream(address, 'Watch', { create_request }, timing)) {
-        if (response.canceled) throw cancellationOf(response);
+      const open: OpenWatch = (observer) => transport.stream(address, 'Watch', { create_request }, { ...timing, observer });
+      for await (const response of readResponses(open, range, silence)) {
         if (response.created) {
           isServed = true;
           caller.noteAnswer(address.url);
@@ -47,6 +56,7 @@ export async function* watchEtcdKeys(
         yield* events;
         // A response without events reports progress: all changes up to its revision have been sent.
         next = Math.max(next, (events.at(-1)?.revision ?? revisionOf(response)) + 1);
+        if (next > lastRevision) return;
       }
       throw new EtcdCallError(`${address.url}: the watch ended`, { wasSent: true });
     } catch (error) {
@@ -58,6 +68,29 @@ export async function* watchEtcdKeys(
       options.onTrouble?.(failure.error, next - 1);
       await pause(RETRY_MS, signal);
     }
+  }
+}
+
+type OpenWatch = (observer?: StreamObserver<Request<'Watch'>>) => AsyncIterable<WatchResponse>;
+
+/** Throws if etcd cancels the watch. */
+async function* readResponses(open: OpenWatch, range: EtcdRange, silence?: SilenceOptions): AsyncGenerator<WatchResponse> {
+  // The probe is a second watch that never gets an event. Newer releases do not answer every request for progress.
+  const meter = silence && new SilenceMeter(silence, { create_request: { ...range, filters: ['NOPUT', 'NODELETE'] } } as const);
+  let watchId: Int64 | undefined;
+  try {
+    for await (const response of open(meter)) {
+      watchId ??= response.watch_id;
+      if (meter !== undefined && response.watch_id !== watchId) {
+        if (response.created) meter.noteProbeResponse();
+        continue;
+      }
+      if (response.canceled) throw cancellationOf(response);
+      meter?.noteMessage();
+      yield response;
+    }
+  } finally {
+    meter?.stop();
   }
 }
 

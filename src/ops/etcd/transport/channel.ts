@@ -26,6 +26,18 @@ export interface ChannelOptions extends Timing {
   readonly needsLeader?: boolean | undefined;
 }
 
+/** A channel calls the one method that its protocol allows. */
+export interface StreamObserver<Request> {
+  /** Bytes have arrived, which may be only a part of a message. */
+  onBytes(): void;
+  /** The stream takes further requests. */
+  onWritable(send: (request: Request) => void): void;
+}
+
+export interface StreamOptions<M extends MethodName> extends ChannelOptions {
+  readonly observer?: StreamObserver<Request<M>> | undefined;
+}
+
 /** Both methods throw EtcdCallError. */
 export interface Channel {
   readonly protocol: 'gRPC' | 'the JSON gateway';
@@ -35,7 +47,7 @@ export interface Channel {
   readonly certificateEndsAt: number | null;
   call<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): Promise<ResponseOf<M>>;
   /** Sends one request and yields the responses. Ends silently when `signal` aborts. */
-  stream<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): AsyncGenerator<ResponseOf<M>>;
+  stream<M extends MethodName>(method: M, request: Request<M>, options: StreamOptions<M>): AsyncGenerator<ResponseOf<M>>;
   close(): void;
 }
 

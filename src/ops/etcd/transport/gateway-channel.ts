@@ -8,7 +8,14 @@ import { METHODS } from '../../../store/etcd-proto/generated/methods.ts';
 import { messageFromJson, messageToJson, parseExactJson } from '../../../store/etcd-proto/json.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import { EtcdCallError, GRPC_CODES } from './call-error.ts';
-import { type Channel, type ChannelOptions, PING_EVERY_MS, PING_TIMEOUT_MS, type Request } from './channel.ts';
+import {
+  type Channel,
+  type ChannelOptions,
+  PING_EVERY_MS,
+  PING_TIMEOUT_MS,
+  type Request,
+  type StreamOptions,
+} from './channel.ts';
 import { type HttpClient, readBody } from './http-client.ts';
 
 const NAMED_CERTIFICATE =
@@ -41,7 +48,7 @@ export class GatewayChannel implements Channel {
     return this.#decode(method, await readBody(await this.#send(method, request, options), options));
   }
 
-  async *stream<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): AsyncGenerator<ResponseOf<M>> {
+  async *stream<M extends MethodName>(method: M, request: Request<M>, options: StreamOptions<M>): AsyncGenerator<ResponseOf<M>> {
     let response: IncomingMessage | null = null;
     const ping = setInterval(() => {
       this.#http.read(this.#url, '/version', { timeoutMs: PING_TIMEOUT_MS }).catch((error) => response?.destroy(error));
@@ -52,6 +59,7 @@ export class GatewayChannel implements Channel {
       response = await this.#send(method, request, options);
       let rest = '';
       for await (const chunk of response.setEncoding('utf8')) {
+        options.observer?.onBytes();
         const [first = '', ...lines] = String(chunk).split('\n');
         lines.unshift(rest + first);
         rest = lines.pop() ?? '';

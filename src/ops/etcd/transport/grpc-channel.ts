@@ -13,6 +13,7 @@ import {
   PING_EVERY_MS,
   PING_TIMEOUT_MS,
   type Request,
+  type StreamOptions,
   type TlsOptions,
 } from './channel.ts';
 
@@ -86,14 +87,15 @@ export class GrpcChannel implements Channel {
     });
   }
 
-  async *stream<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): AsyncGenerator<ResponseOf<M>> {
+  async *stream<M extends MethodName>(method: M, request: Request<M>, options: StreamOptions<M>): AsyncGenerator<ResponseOf<M>> {
     const { path, requestSerialize, responseDeserialize, requestStream } = grpcMethod(method);
     const { signal, timeoutMs } = options;
     const call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadataOf(options));
     // Cancelling emits an error after the loop has ended.
     call.on('error', () => {});
     call.write(request);
-    if (!requestStream) call.end();
+    if (requestStream) options.observer?.onWritable((next) => call.write(next));
+    else call.end();
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;

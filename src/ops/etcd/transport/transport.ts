@@ -9,7 +9,7 @@ import { ClientDeadline, TIMED_OUT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import { EtcdCallError, isRefusal, lacksLeader, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
-import type { Channel, Request, Timing, TlsOptions } from './channel.ts';
+import type { Channel, Request, StreamOptions, Timing, TlsOptions } from './channel.ts';
 import { HttpClient } from './http-client.ts';
 import { identify, openChannel, readMemberId } from './open-channel.ts';
 import { EtcdRequestMeter } from './request-meter.ts';
@@ -130,7 +130,7 @@ export class EtcdTransport {
     address: Address,
     method: M,
     request: Request<M>,
-    options: TransportOptions,
+    options: TransportOptions & Pick<StreamOptions<M>, 'observer'>,
   ): AsyncGenerator<ResponseOf<M>> {
     for (let mayRetry = true; ; mayRetry = false) {
       const { connection, token } = await this.#prepare(address, options);

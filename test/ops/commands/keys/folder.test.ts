@@ -1,16 +1,20 @@
 /** Names that are folders, and the way from a damaged folder to the revert that restores it, on a node in virtual time. */
 import { expect, it, onTestFinished } from 'vitest';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
+import type { ClusterDriver } from '../../../../src/ops/cluster/driver.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { contextOf } from '../fake-cluster.ts';
 
 /** Revisions 1 to 3 are good. Revision 4 damages a key, and revision 5 deletes one. */
-async function damaged() {
+async function damaged(overrides: Partial<ClusterDriver> = {}) {
   const world = await VirtualEnvironment.open({ nodes: 1, snapshotEntries: null });
   onTestFinished(() => world.close());
   const type = async (line: string) => {
     const emitted: string[] = [];
-    const context = contextOf(world.driver, { isInteractive: true, emit: ({ lines }) => void emitted.push(...lines) });
+    const context = contextOf(
+      { ...world.driver, ...overrides },
+      { isInteractive: true, emit: ({ lines }) => void emitted.push(...lines) },
+    );
     const result = await world.run(runShellLine(line, context));
     const text = [...emitted, ...result.lines].join('\n');
     return { ...result, text, advised: text.slice(text.lastIndexOf(': ') + 2) };
@@ -55,6 +59,22 @@ it.each(['revert --prefix config/', 'revert config/ --prefix', 'revert config/',
     expect(await stored()).toBe('config/host=bad config/port=80 other=1');
   },
 );
+
+it('says that a list lacks the newest changes, and advises no revision from it', async () => {
+  const { type } = await damaged({
+    replay: async (_, __, onChange) => {
+      onChange({ type: 'delete', key: 'config/old', revision: 3, kv: null });
+      return false;
+    },
+  });
+  const incomplete = expect.stringContaining('the list is incomplete');
+  expect(await type('history --prefix config/')).toMatchObject({ exit: 1, json: { incomplete: true }, notice: incomplete });
+  for (const line of ['revert --prefix config/', 'revert config/']) {
+    const { text } = await type(line);
+    expect(text).toEqual(incomplete);
+    expect(text).not.toContain('--to 2');
+  }
+});
 
 it('advises no revision that is compacted', async () => {
   const { type } = await damaged();

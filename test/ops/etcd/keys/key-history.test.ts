@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { asRevision } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import type { PutOrDeleteEvent, ReadOptions, WatchQuery } from '../../../../src/client/kv-client.ts';
+import type { ReadOptions } from '../../../../src/client/kv-client.ts';
+import type { Replay } from '../../../../src/ops/cluster/driver.ts';
 import { EtcdKeyHistory } from '../../../../src/ops/etcd/keys/key-history.ts';
 import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 
@@ -20,14 +21,16 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     if (revision < compacted) throw new RpcError('COMPACTED');
     return { kv: at(revision), revision };
   };
-  async function* watch({ fromRevision = 1 }: WatchQuery): AsyncGenerator<PutOrDeleteEvent> {
-    if (fromRevision < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
+  const replay: Replay = async ({ from, last }, _, onChange) => {
+    if (from < compacted) throw new RpcError('COMPACTED', { compactedBelow: compacted });
     for (const [revision] of changes) {
       const kv = at(revision);
-      if (revision >= fromRevision) yield { key: 'k', revision, ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }) };
+      if (revision >= from && revision <= last)
+        onChange({ key: 'k', revision, ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }) });
     }
-  }
-  return { reader: new EtcdKeyHistory({ get, watch }), reads: () => reads };
+    return true;
+  };
+  return { reader: new EtcdKeyHistory({ get, replay }), reads: () => reads };
 }
 
 it('finds all versions, also those before a deletion, and reads each only once', async () => {
