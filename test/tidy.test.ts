@@ -55,6 +55,7 @@ const ALLOWED_NODE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 };
 const WITH_IO = [
   'base/clock.ts',
+  'base/file-system.ts',
   'base/platform.ts',
   'base/wait.ts',
   'base/write-retry.ts',
@@ -183,7 +184,7 @@ describe('the source', () => {
     const found = offences(({ path, folder, imports }) => {
       if (!PURE.includes(folder) || WITH_IO.includes(path)) return [];
       const allowed = ALLOWED_NODE_IMPORTS[path] ?? [];
-      return imports.filter((target) => /^node:|\/(?:wait|platform)\.ts$/.test(target) && !allowed.includes(target));
+      return imports.filter((target) => /^node:|\/(?:wait|platform|file-system)\.ts$/.test(target) && !allowed.includes(target));
     });
     expect(found).toEqual([]);
   });

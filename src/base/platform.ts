@@ -21,9 +21,6 @@ function chooseLockKind(): 'sockets' | 'file' | null {
   return WITH_FILE_LOCKS.includes(PLATFORM) ? 'file' : null;
 }
 
-/** O_NONBLOCK and O_EXLOCK of open(2), for the lock kind `file`. Node passes them on, but has no constant for O_EXLOCK. */
-export const FILE_LOCK_FLAGS = 0x04 | 0x20;
-
 /** A path below /proc, such as `self/status`; null on systems without it. */
 export const procPath = (name: string): string | null => (HAS_PROC ? `/proc/${name}` : null);
 

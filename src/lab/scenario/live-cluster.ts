@@ -1,9 +1,10 @@
 /** Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one. */
 
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
+import { removeFolder } from '../../base/file-system.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
 import { startCluster } from '../../ops/cluster/launch/lifecycle.ts';
@@ -22,7 +23,7 @@ export async function startScenarioCluster(
   signal: AbortSignal,
 ): Promise<LiveEnvironment> {
   const home = await mkdtemp(join(tmpdir(), 'raftkv-scenario-'));
-  const clear = (): Promise<void> => rm(home, { recursive: true, force: true });
+  const clear = (): Promise<void> => removeFolder(home);
   try {
     const snapshots = snapshotEntries === null ? {} : { snapshotEntries };
     const { dir, hold } = await startCluster({ home, name: NAME, count: nodes, operationLog: true, detach: false, ...snapshots });

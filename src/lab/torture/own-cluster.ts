@@ -2,9 +2,9 @@
  * Starts a new cluster for one torture run, and stops it after the run. If this program dies, a guard process stops the nodes.
  */
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
+import { removeFolder } from '../../base/file-system.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -76,7 +76,7 @@ export async function startTortureCluster(
     end: async (keep) => {
       for (const client of own) client.close();
       await driver.close();
-      if (!keep) await rm(home, { recursive: true, force: true });
+      if (!keep) await removeFolder(home);
     },
   };
 }

@@ -1,7 +1,8 @@
 /** A store that has lost its data starts again at a low revision. Its scheduled backup must not replace the last good one. */
 import { constants } from 'node:fs';
-import { copyFile, link, open, realpath, stat } from 'node:fs/promises';
+import { copyFile, link, realpath, stat } from 'node:fs/promises';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { fsyncFile } from '../../base/file-system.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { verifyBackupFile } from './backup-file.ts';
 
@@ -25,8 +26,7 @@ export async function keepNewerBackup(path: string, revision: number, input: Nod
     try {
       // Some file systems have no hard links.
       await link(source, file).catch(() => copyFile(source, file, constants.COPYFILE_EXCL));
-      await using kept = await open(file);
-      await kept.sync();
+      await fsyncFile(file);
       return { file, keys: old.keys, revision: old.revision };
     } catch (error) {
       if (systemErrorCodeOf(error) !== 'EEXIST') throw error;

@@ -1,8 +1,8 @@
 /** Takes a member that etcd has removed out of the folder of a local cluster, so that no command starts or lists it again. */
 
 import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
 import type { NodeId } from '../../base/brand.ts';
+import { rename } from '../../base/file-system.ts';
 import { poll } from '../../base/wait.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../cluster/faults/ledger.ts';
 import { withClusterFolderLock } from '../cluster/files/control-lock.ts';

@@ -1,7 +1,8 @@
 /** The history of typed command lines, kept in memory and in a file to which several consoles may append. */
 
-import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { renameSync } from '../../base/file-system.ts';
 import { toSingleLine } from './pasted-text.ts';
 
 export const MAX_HISTORY_LINES = 5_000;

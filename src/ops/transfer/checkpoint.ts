@@ -1,7 +1,8 @@
 /** Records the progress of an import, so that an interrupted one can be resumed. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, type Stats, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, rmSync, type Stats, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { renameSync } from '../../base/file-system.ts';
 
 export interface ImportPosition {
   /** Byte offset in the import file up to which all records are stored in the cluster; used for line formats. */

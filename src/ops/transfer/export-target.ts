@@ -1,9 +1,10 @@
 /** Writes an export: to a file that appears only when it is complete, or directly to a pipe, a device or standard output. */
 import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, rm } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { rename } from '../../base/file-system.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { describeWriteError } from '../commands/typed-path.ts';

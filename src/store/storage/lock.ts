@@ -7,10 +7,11 @@
  */
 
 import { createHash } from 'node:crypto';
-import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
+import { closeSync, constants, ftruncateSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { openLockedFile } from '../../base/file-system.ts';
 import { lazyValue } from '../../base/once.ts';
-import { FILE_LOCK_FLAGS, LOCK_KIND, PLATFORM } from '../../base/platform.ts';
+import { LOCK_KIND, PLATFORM } from '../../base/platform.ts';
 import { acquireSocketLock, findSocketLockHolder } from './folder-lock.ts';
 import {
   closeServer,
@@ -109,12 +110,9 @@ const lockFilePath = (dir: string, purpose: string): string => `${dir}/.${purpos
 
 function openLocked(dir: string, purpose: string, flags: number): number {
   const path = lockFilePath(dir, purpose);
-  try {
-    return openSync(path, flags | constants.O_NOFOLLOW | FILE_LOCK_FLAGS, 0o600);
-  } catch (error) {
-    if (!['EAGAIN', 'EWOULDBLOCK'].includes(systemErrorCodeOf(error) ?? '')) throw error;
-    throw new DirectoryLockHeldError(dir, purpose, readHolderPid(path));
-  }
+  const descriptor = openLockedFile(path, flags);
+  if (descriptor === null) throw new DirectoryLockHeldError(dir, purpose, readHolderPid(path));
+  return descriptor;
 }
 
 function lockFile(dir: string, purpose: string): DirectoryLock {

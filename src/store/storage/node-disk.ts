@@ -3,11 +3,12 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
+import { NAME_OPERATIONS } from '../../base/file-system.ts';
 import { procPath } from '../../base/platform.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
 
-const { O_CREAT, O_DIRECTORY, O_DSYNC, O_NOFOLLOW, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants;
+const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants;
 const FILE_MODE = 0o600;
 const DIR_MODE = 0o700;
 
@@ -99,13 +100,6 @@ function read(path: string, done: ErrorFirstResultCallback<Buffer>): void {
   });
 }
 
-function syncDir(path: string, done: ErrorFirstCallback): void {
-  fs.open(path, O_RDONLY | (O_DIRECTORY ?? 0), (openError, descriptor) => {
-    if (openError !== null) return done(openError);
-    fs.fsync(descriptor, (error) => fs.close(descriptor, () => done(error)));
-  });
-}
-
 function makeDir(path: string, done: ErrorFirstCallback): void {
   fs.mkdir(path, { recursive: true, mode: DIR_MODE }, (error, first) => {
     if (error !== null) return done(error);
@@ -118,7 +112,7 @@ function makeDir(path: string, done: ErrorFirstCallback): void {
 /** Syncs the parent directories up to the parent of `first`, which makes the name of every new directory durable. */
 function syncParents(path: string, first: string, done: ErrorFirstCallback): void {
   const parent = dirname(path);
-  syncDir(parent, (error) => {
+  NAME_OPERATIONS.syncDir(parent, (error) => {
     // Whether the sync of the parent directory failed. It is not an error if this user may not open that directory.
     const refused = error !== null && !['EACCES', 'EPERM'].includes(systemErrorCodeOf(error) ?? '');
     if (refused || path.length <= first.length || parent === path) return done(refused ? error : null);
@@ -135,8 +129,6 @@ export const nodeFsDisk: Disk = {
   list: (path, done) => {
     fs.readdir(path, (error, names) => (error === null ? done(null, names.sort()) : done(error, null)));
   },
-  rename: (from, to, done) => fs.rename(from, to, done),
-  unlink: (path, done) => fs.unlink(path, done),
   freeBytes: (path, done) => {
     fs.statfs(path, (error, found) => {
       // Returns the free space of the disk in bytes. Some file systems do not report free blocks; their free space counts as
@@ -145,7 +137,7 @@ export const nodeFsDisk: Disk = {
       else done(error, null);
     });
   },
-  syncDir,
+  ...NAME_OPERATIONS,
 };
 
 /** The unit of the counts of statfs. `bsize` is only the best size of a write, but older versions of Node report nothing else. */

@@ -1,7 +1,8 @@
 /** Simulates a power loss on a killed node: replaces its data folder with what the disk may have kept. */
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { removeFolder, rename } from '../../../base/file-system.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { decodeDiskOperations } from '../../../store/node/faults/operation-records.ts';
 import { clusterFilePaths } from '../files/directory.ts';
@@ -17,7 +18,7 @@ export async function simulatePowerLoss(dir: string, id: string, random: RandomS
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);
   const draft = `${data}.kept`;
-  await rm(draft, { recursive: true, force: true });
+  await removeFolder(draft);
   await mkdir(draft, { recursive: true, mode: 0o700 });
   for (const path of left.paths()) {
     await mkdir(dirname(join(draft, path)), { recursive: true, mode: 0o700 });
@@ -29,7 +30,7 @@ export async function simulatePowerLoss(dir: string, id: string, random: RandomS
   const old = `${data}.lost`;
   await rename(data, old);
   await rename(draft, data);
-  await rm(old, { recursive: true });
+  await removeFolder(old);
   return unsynced;
 }
 

@@ -1,9 +1,10 @@
 /** Creates, reads and deletes the folder of a local cluster. Everything read from the folder is validated. */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { fsyncDir, fsyncFile, removeFolder, rename } from '../../../base/file-system.ts';
 import { LIMITED_TOKEN_FILE, MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
@@ -14,8 +15,6 @@ import {
   createPrivateDir,
   createPrivateFile,
   ensureClustersHome,
-  fsyncDir,
-  fsyncFile,
   readPrivateFile,
   replacePrivateFile,
 } from './private-files.ts';
@@ -62,7 +61,7 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
     // concurrent creations succeeds.
     await rename(draft, dir);
   } catch (error) {
-    await rm(draft, { recursive: true, force: true });
+    await removeFolder(draft);
     if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') {
       throw new ClusterError(`A cluster named '${config.name}' already exists in ${home}.`);
     }
@@ -217,7 +216,7 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
 export async function deleteClusterDir(dir: string): Promise<void> {
   const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
   await rename(dir, trash);
-  await rm(trash, { recursive: true, force: true });
+  await removeFolder(trash);
 }
 
 /** The limits that a user has set in a node's node.json, which cluster.json does not have. The node checks their values. */

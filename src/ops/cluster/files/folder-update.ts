@@ -6,6 +6,7 @@ import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { fsyncDir } from '../../../base/file-system.ts';
 import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
@@ -27,7 +28,7 @@ import {
   operatorFolderPaths as paths,
   readOperatorFile,
 } from './operator-folder.ts';
-import { fsyncDir, readPrivateFile, replacePrivateFile } from './private-files.ts';
+import { readPrivateFile, replacePrivateFile } from './private-files.ts';
 import { loadTokenFile, TOKEN_KINDS } from './token-files.ts';
 
 export interface UpdateOptions {

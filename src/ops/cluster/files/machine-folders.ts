@@ -5,10 +5,11 @@
  *     prod/n1/node.json  prod/n1/{client,admin,peer}.token  prod/n1/{ca.crt,node.crt,node.key}  prod/n1/data/
  */
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { fsyncDir, rename } from '../../../base/file-system.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { describeNodeConfigErrors } from '../../../store/node/config/config-errors.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
@@ -26,7 +27,7 @@ import {
   type SharedNodeSettings,
   TOKEN_ROLES,
 } from './operator-folder.ts';
-import { createPrivateDir, createPrivateFile, fsyncDir } from './private-files.ts';
+import { createPrivateDir, createPrivateFile } from './private-files.ts';
 
 /** What a new node.json needs besides the members and the settings. */
 export interface NodeSurroundings {

@@ -6,9 +6,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
-import { lstat, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { accessBitsOf, fsyncDir, rename } from '../../../base/file-system.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
@@ -25,7 +26,7 @@ export async function ensureClustersHome(path: string): Promise<void> {
   const found = await stat(path);
   if (!found.isDirectory()) throw new ClusterError(`${path} is not a folder.`);
   refuseForeignOwner(path, found.uid);
-  if ((found.mode & WRITABLE_BY_OTHERS) !== 0) {
+  if ((accessBitsOf(found) & WRITABLE_BY_OTHERS) !== 0) {
     throw new ClusterError(`${path} can be written by other users. Fix it with: chmod go-w ${quoteForPosixShell(path)}`);
   }
 }
@@ -48,7 +49,7 @@ export async function assertPrivateDir(path: string): Promise<void> {
   }
   if (!found.isDirectory()) throw new ClusterError(`${path} is not a folder.`);
   refuseForeignOwner(path, found.uid);
-  if ((found.mode & GROUP_OR_OTHERS) !== 0) {
+  if ((accessBitsOf(found) & GROUP_OR_OTHERS) !== 0) {
     throw await openToOthers(path, path, '700');
   }
 }
@@ -71,7 +72,7 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
     const found = fstatSync(file);
     if (!found.isFile()) throw new ClusterError(`${path} is not a plain file.`);
     refuseForeignOwner(path, found.uid);
-    if ((found.mode & GROUP_OR_OTHERS) !== 0) {
+    if ((accessBitsOf(found) & GROUP_OR_OTHERS) !== 0) {
       throw await openToOthers(path, dirname(path), '600');
     }
     if (found.size > maxBytes) throw new ClusterError(`${path} has ${found.size} bytes, over the limit of ${maxBytes}.`);
@@ -126,25 +127,13 @@ export async function replacePrivateFile(
 
 export const fileStamp = (): string => new Date().toISOString().replace(/[:.]/g, '-');
 
-/** Syncs a folder, which makes new file names in it durable. */
-export const fsyncDir = (path: string): Promise<void> => fsyncFile(path);
-
-export async function fsyncFile(path: string): Promise<void> {
-  const file = await open(path, O_RDONLY);
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
 /** In a cluster's folder, the error suggests one command that fixes all files; elsewhere only this path. */
 async function openToOthers(path: string, folder: string, mode: string): Promise<ClusterError> {
   const isOurs = (await readdir(folder).catch(() => [])).some((name) => OUR_FILES.includes(name));
   const names = isOurs ? await readdir(folder, { recursive: true }).catch(() => []) : [];
   const others = names.map((name) => join(folder, name)).filter((each) => each !== path);
   const modes = await Promise.all(others.map((each) => lstat(each).catch(() => null)));
-  const open = modes.filter((found) => found?.isFile() === true && (found.mode & GROUP_OR_OTHERS) !== 0).length;
+  const open = modes.filter((found) => found?.isFile() === true && (accessBitsOf(found) & GROUP_OR_OTHERS) !== 0).length;
   if (open === 0)
     return new ClusterError(`${path} is open to other users. Fix it with: chmod ${mode} ${quoteForPosixShell(path)}`);
   const what = `${path} and ${open} ${open === 1 ? 'file' : 'files'} ${folder === path ? 'in' : 'beside'} it are open to other users`;

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { removeFolder } from '../../../base/file-system.ts';
 import { HARD_STATE_FILE_NAMES, readHardStateClusterId } from '../../../store/storage/hard-state.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -42,7 +43,7 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
         nodes: members.map((id, index) => createMemberConfig(id, ports[index] ?? 0)),
         options: { ...former?.options, basePort: null, ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }) },
       };
-      await rm(etcdApiFolder(dir), { recursive: true, force: true });
+      await removeFolder(etcdApiFolder(dir));
       await replaceClusterIdentity(dir, file);
       await clearLedger(dir);
       await Promise.all(ids.map((id) => rm(clusterFilePaths.process(dir, id), { force: true })));

@@ -1,10 +1,10 @@
 /** Adds, removes and moves members of a local cluster. Each change also starts, stops or restarts a node process. */
 import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';

@@ -1,11 +1,12 @@
 /** Starts raftkv-tui or another program as a separate process that keeps running when this one ends. */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:fs';
-import { type FileHandle, open, rename } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { rename } from '../../../base/file-system.ts';
 import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';

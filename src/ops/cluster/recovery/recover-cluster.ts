@@ -3,10 +3,11 @@
  */
 import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import { access, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
+import { access, readFile, realpath, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { rename } from '../../../base/file-system.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { expandVariables } from '../../../store/node/config/config-variables.ts';

@@ -7,13 +7,14 @@
  * 4. The caller writes the configuration, and the journals are deleted.
  */
 import { existsSync } from 'node:fs';
-import { lchown, mkdir, readdir, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
+import { lchown, mkdir, readdir, readFile, realpath, rm, stat } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
+import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
 import { RECOVERY_JOURNAL } from '../../../store/node/data/open-disk.ts';
 import { moveData } from '../../../store/node/data/set-aside.ts';
 import { nodeFsDisk } from '../../../store/storage/node-disk.ts';
-import { fileStamp, fsyncDir, replacePrivateFile } from '../files/private-files.ts';
+import { fileStamp, replacePrivateFile } from '../files/private-files.ts';
 
 const WORK = '.recover';
 const LOCK = /^\.node\.lock(\.|$)/;
@@ -28,7 +29,7 @@ export async function createDraft(dataDir: string): Promise<string> {
   return draft;
 }
 
-export const discardDraft = (dataDir: string): Promise<void> => rm(join(dataDir, WORK), { recursive: true, force: true });
+export const discardDraft = (dataDir: string): Promise<void> => removeFolder(join(dataDir, WORK));
 
 export async function readJournal(dataDirs: readonly string[]): Promise<string | null> {
   const path = dataDirs.map((dir) => join(dir, RECOVERY_JOURNAL)).find(existsSync);

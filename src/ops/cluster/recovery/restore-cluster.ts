@@ -1,16 +1,16 @@
 /** Creates a new local cluster from the state in a backup. */
 
 import { randomBytes } from 'node:crypto';
-import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
 import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
-import { createPrivateFile, fsyncDir } from '../files/private-files.ts';
+import { createPrivateFile } from '../files/private-files.ts';
 import { createClusterFolder, removeCluster, type StartClusterOptions } from '../launch/lifecycle.ts';
 import { writeInitialNodeData } from './seed-data.ts';
 
@@ -60,6 +60,6 @@ export async function createClusterFromBackup(
     await fsyncDir(home);
     return { dir, file: draft.file };
   } finally {
-    await rm(draftHome, { recursive: true, force: true });
+    await removeFolder(draftHome);
   }
 }

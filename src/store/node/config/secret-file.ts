@@ -1,6 +1,7 @@
 /** Reads files that contain a token or a private key, and checks which other users can read them. */
 import { closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { accessBitsOf } from '../../../base/file-system.ts';
 import { isOnReadOnlyMount } from '../../../base/platform.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 
@@ -35,7 +36,7 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     const stats = fstatSync(descriptor);
     // Docker creates a folder in place of a missing file that it is asked to mount.
     if (stats.isDirectory()) return refused(`${path} is a folder, not a file`);
-    const { mode, uid } = stats;
+    const [mode, uid] = [accessBitsOf(stats), stats.uid];
     const self = process.getuid?.() ?? uid;
     const isMounted = isOnReadOnlyMount(descriptor);
     if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');

@@ -4,6 +4,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { renameSync } from '../../../base/file-system.ts';
 import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from './operation-records.ts';
 
 /** A starting node replaces a larger operation log by a copy of the data directory. */
@@ -115,6 +116,6 @@ function begin(path: string, dataDir: string): number {
   } finally {
     fs.closeSync(descriptor);
   }
-  fs.renameSync(draft, path);
+  renameSync(draft, path);
   return size;
 }
