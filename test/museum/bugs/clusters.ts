@@ -22,7 +22,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'ops/cluster/processes/processes.ts',
-        find: 'isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id)) !== false',
+        find: 'isProcessWorkingDirectory(record, folder) !== false',
         replace: 'recorded.pid > 0',
       },
     ],

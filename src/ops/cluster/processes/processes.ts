@@ -11,16 +11,10 @@ import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { findNodeDataLockHolder } from './data-holder.ts';
-import {
-  hasVariable,
-  inspectOsProcess,
-  isFromThisBoot,
-  isProcessWorkingDirectory,
-  listProcessesInDeletedFolder,
-  type OsProcessInfo,
-  recordWorkingDirectory,
-} from './process-table.ts';
+import type { ProcessControl, ProcessRequest } from './process-control.ts';
+import { hasVariable, isProcessWorkingDirectory, listProcessesInDeletedFolder, recordWorkingDirectory } from './process-table.ts';
 import { nodeProgramFile, spawnDetachedProgram } from './program.ts';
+import { SIGNAL_CONTROL } from './signal-control.ts';
 
 export interface ClusterNodeProcess {
   readonly state: NodeProcessState;
@@ -30,9 +24,10 @@ export interface ClusterNodeProcess {
   readonly isStopped?: boolean;
 }
 
+const CONTROL: ProcessControl = SIGNAL_CONTROL;
 const DOWN: ClusterNodeProcess = { state: 'down', pid: null };
 const STOPPED: ClusterNodeProcess = { ...DOWN, isStopped: true };
-/** Milliseconds that a node has to end after SIGTERM. Then it is killed with SIGKILL. */
+/** Milliseconds that a node has to end after it was asked to stop. Then it is killed. */
 const STOP_TIMEOUT_MS = 3_000;
 const POLL_MS = 10;
 
@@ -44,15 +39,16 @@ const POLL_MS = 10;
  */
 export async function findNodeProcess(dir: string, id: string): Promise<ClusterNodeProcess> {
   const record = await readRecord(dir, id);
-  const recorded = record === null ? DOWN : await inspectRecord(record);
-  if (record !== null && recorded.pid !== null && isProcessWorkingDirectory(record, clusterFilePaths.node(dir, id)) !== false)
-    return recorded;
+  const folder = clusterFilePaths.node(dir, id);
+  const recorded = record === null ? DOWN : await inspect(folder, record);
+  if (record !== null && recorded.pid !== null && isProcessWorkingDirectory(record, folder) !== false) return recorded;
   const data = clusterFilePaths.data(dir, id);
-  const holder = existsSync(data) ? await findNodeDataLockHolder(data) : await findNodeWithoutFolder(dir, id);
+  const holder = existsSync(data)
+    ? await findNodeDataLockHolder(data, (pid) => CONTROL.isNode(folder, pid))
+    : await findNodeWithoutFolder(dir, id);
   if (holder === null) return record === null && (await isForgotten(dir, id)) ? STOPPED : DOWN;
   if (holder.pid === null) return recorded.pid === null ? { state: 'up', pid: null } : recorded;
-  const facts = await inspectOsProcess(holder.pid);
-  return facts === null || facts.state === 'ended' ? DOWN : { state: stateOf(facts), pid: holder.pid };
+  return inspect(folder, { pid: holder.pid });
 }
 
 /** A node outlives its folder, which held its record and its lock. The variable tells it from a shell that was in that folder. */
@@ -64,7 +60,7 @@ async function findNodeWithoutFolder(dir: string, id: string): Promise<{ readonl
 /** For a node that is down: whether the process in its `pid.json` runs, and so serves another copy of this folder. */
 export async function isNodeRunningFromFolderCopy(dir: string, id: string): Promise<boolean> {
   const record = await readRecord(dir, id);
-  return record !== null && (await inspectRecord(record)).pid !== null;
+  return record !== null && (await inspect(clusterFilePaths.node(dir, id), record)).pid !== null;
 }
 
 export interface SpawnNodeOptions {
@@ -88,11 +84,12 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
   };
   const etcdConfig = resolve(clusterFilePaths.etcdConfig(dir, id));
   const nodeArguments = launchArguments(resolve(clusterFilePaths.config(dir, id)), options.isNewCluster === true);
-  const { pid } = existsSync(etcdConfig)
-    ? await spawnDetachedProgram('etcd', ['--config-file', etcdConfig], settings)
-    : await spawnDetachedProgram(process.execPath, [nodeProgramFile(id), ...nodeArguments], settings);
-  const facts = await inspectOsProcess(pid);
-  const record = { pid, started: facts?.started ?? 'unknown', ...recordWorkingDirectory(settings.folder) };
+  const [program, args] = existsSync(etcdConfig)
+    ? ['etcd', ['--config-file', etcdConfig]]
+    : [process.execPath, [nodeProgramFile(id), ...nodeArguments]];
+  const spawn = async (inherited?: number): Promise<number> =>
+    (await spawnDetachedProgram(program, args, { ...settings, inherited })).pid;
+  const record = { ...(await CONTROL.start(settings.folder, spawn)), ...recordWorkingDirectory(settings.folder) };
   // The process record `pid.json` may be missing: if the disk is full, the node runs without it and is found by the lock of its
   // data.
   await replacePrivateFile(clusterFilePaths.process(dir, id), `${JSON.stringify(record)}\n`, { durable: false }).catch(
@@ -107,7 +104,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
  */
 async function forgetOldOperations(dir: string, id: string): Promise<void> {
   const record = await readRecord(dir, id);
-  if (record === null || !isFromThisBoot(record.started)) await rm(clusterFilePaths.operations(dir, id), { force: true });
+  if (record === null || !CONTROL.isFromThisBoot(record.started)) await rm(clusterFilePaths.operations(dir, id), { force: true });
 }
 
 /** Flags for the nodes of a new cluster. They let a node without data vote before it has asked all other members. */
@@ -117,21 +114,21 @@ function launchArguments(config: string, isNewCluster: boolean): readonly string
   return ['node', '--config', config, ...(isNewCluster ? NEW_CLUSTER_FLAGS : [])];
 }
 
-/** Kills the node with SIGKILL and waits until its process is gone. Returns its pid, or null if the node was already down. */
+/** Kills the node and waits until its process is gone. Returns its pid, or null if the node was already down. */
 export async function killNode(dir: string, id: string): Promise<number | null> {
-  const pid = await signalNode(dir, id, 'SIGKILL');
+  const pid = await signalNode(dir, id, 'kill');
   if (pid === null) return null;
   await waitUntilDown(dir, id, STOP_TIMEOUT_MS);
   await forgetRuns(dir, id);
   return pid;
 }
 
-/** Stops the node with SIGTERM, and with SIGKILL if it still runs 3 s later. Returns false if the node was already down. */
+/** Asks the node to stop, and kills it if it still runs 3 s later. Returns false if the node was already down. */
 export async function stopNode(dir: string, id: string): Promise<boolean> {
-  // A paused process handles SIGTERM only after SIGCONT, so both signals are sent.
-  const pid = await signalNode(dir, id, 'SIGTERM');
+  // A paused process stops only after it was resumed.
+  const pid = await signalNode(dir, id, 'stop');
   if (pid === null) return false;
-  await signalNode(dir, id, 'SIGCONT');
+  await signalNode(dir, id, 'resume');
   if (await waitUntilDown(dir, id, STOP_TIMEOUT_MS)) await forgetRuns(dir, id);
   else await killNode(dir, id);
   return true;
@@ -152,21 +149,21 @@ async function isForgotten(dir: string, id: string): Promise<boolean> {
   return (await readPrivateFile(clusterFilePaths.process(dir, id), 4_096)) === null;
 }
 
-/** Pauses the node with SIGSTOP; its connections stay open. Returns its pid, or null if the node is down. */
+/** Pauses the node; its connections stay open. Returns its pid, or null if the node is down. */
 export async function pauseNode(dir: string, id: string): Promise<number | null> {
-  const pid = await signalNode(dir, id, 'SIGSTOP');
+  const pid = await signalNode(dir, id, 'pause');
   if (pid !== null) await waitForState(dir, id, 'paused');
   return pid;
 }
 
-/** Resumes a paused node with SIGCONT. Returns its pid, or null if the node is down. */
+/** Resumes a paused node. Returns its pid, or null if the node is down. */
 export async function resumeNode(dir: string, id: string): Promise<number | null> {
-  const pid = await signalNode(dir, id, 'SIGCONT');
+  const pid = await signalNode(dir, id, 'resume');
   if (pid !== null) await waitForState(dir, id, 'up');
   return pid;
 }
 
-async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Promise<number | null> {
+async function signalNode(dir: string, id: string, request: ProcessRequest): Promise<number | null> {
   const { state, pid } = await findNodeProcess(dir, id);
   if (state === 'down') return null;
   if (pid === null) {
@@ -175,7 +172,7 @@ async function signalNode(dir: string, id: string, signal: NodeJS.Signals): Prom
     );
   }
   try {
-    process.kill(pid, signal);
+    CONTROL.send(clusterFilePaths.node(dir, id), pid, request);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ESRCH') return null;
     throw error;
@@ -190,17 +187,18 @@ async function waitUntilDown(dir: string, id: string, timeoutMs: number): Promis
 
 /** Waits until a signal has paused, resumed or ended the node's process, so that the next status shows it. */
 async function waitForState(dir: string, id: string, wanted: NodeProcessState): Promise<void> {
-  await poll(async () => [wanted, 'down'].includes((await findNodeProcess(dir, id)).state), { timeoutMs: 500, intervalMs: 2 });
+  await poll(async () => [wanted, 'down'].includes((await findNodeProcess(dir, id)).state), {
+    timeoutMs: CONTROL.pauseTimeoutMs,
+    intervalMs: 2,
+  });
 }
 
-async function inspectRecord(record: NodeProcessRecord): Promise<ClusterNodeProcess> {
-  const facts = await inspectOsProcess(record.pid);
-  if (facts === null || facts.state === 'ended' || facts.started !== record.started) return DOWN;
-  return { state: stateOf(facts), pid: record.pid };
-}
-
-function stateOf({ state }: OsProcessInfo): NodeProcessState {
-  return state === 'stopped' ? 'paused' : 'up';
+async function inspect(
+  folder: string,
+  { pid, started }: { readonly pid: number; readonly started?: string },
+): Promise<ClusterNodeProcess> {
+  const state = await CONTROL.stateOf(folder, pid, started);
+  return state === 'down' ? DOWN : { state, pid };
 }
 
 /** Null if `pid.json` is missing, or empty or torn after a power failure: it is written without a sync. */

@@ -27,6 +27,8 @@ export interface DetachedCliOptions {
   /** Working directory of the program to start. Default: the current one, or the root in a user's program. */
   readonly folder?: string;
   readonly piped?: boolean;
+  /** A descriptor that becomes the program's standard input, unless `piped` is set. */
+  readonly inherited?: number | undefined;
   /** Variables that the program gets in addition to those of this process. */
   readonly variables?: Readonly<Record<string, string>>;
 }
@@ -72,13 +74,13 @@ function spawnDetached(
   program: string,
   args: readonly string[],
   logFd: number,
-  { folder, piped = false, variables }: DetachedCliOptions,
+  { folder, inherited, piped = false, variables }: DetachedCliOptions,
 ): Promise<DetachedCliProcess> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       detached: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
-      stdio: [piped ? 'pipe' : 'ignore', logFd, logFd],
+      stdio: [piped ? 'pipe' : (inherited ?? 'ignore'), logFd, logFd],
       env: { ...childEnvironment(), ...variables },
     });
     child.once('error', reject);
