@@ -1,15 +1,16 @@
 /** Explains a command line that commander has refused, and suggests the word that the user probably meant. */
 
-import { quoteForPosixShell, quoteWordIfNeeded } from '../base/text/quote.ts';
+import { formatLine } from '../base/text/advised-line.ts';
 import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
 import { UsageError, withNextStep } from '../base/usage-error.ts';
+import { type AdviceTarget, formatCommand } from '../ops/commands/advised-command.ts';
 import { argvName, type CommandSpec } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 import { acceptsWords, adviseOnArgumentAsFlag, commandLineWordsFromArgv, describeUse } from '../ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
-import { answerArgumentGuess, answerCommandGuess, formatForArgv, type LineFormatter } from '../ops/shell/guesses.ts';
+import { answerArgumentGuess, answerCommandGuess } from '../ops/shell/guesses.ts';
 import { type ArgvPosition, FAULT_SPECS, findFlag, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
-import { ETCD_FLAGS, GLOBAL_FLAGS } from './global-flags.ts';
+import { typedClusterFlags } from './global-flags.ts';
 import { argvExamples, HELP_TOPICS, listManualPages } from './help.ts';
 
 const FAULT_NAMES = FAULT_SPECS.map((spec) => argvName(spec).replace('fault ', ''));
@@ -46,24 +47,10 @@ const DASH_MEANINGS: Readonly<Record<string, string>> = {
   backup: 'to write to standard output',
 };
 
-const SELECTING_FLAGS = ['home', 'cluster', 'url', 'tokenFile', 'ca', ...Object.keys(ETCD_FLAGS)];
-
 type TypedCommand = Pick<ArgvPosition, 'positional' | 'given'> & { readonly spec: CommandSpec };
 
-/** The flags of an advised line, without which it would work on another cluster. A password is not repeated. */
-function formatSelectingFlags(given: readonly GivenFlag[], keys: readonly string[]): string {
-  const flags = listFlags(GLOBAL_FLAGS).filter(({ key }) => keys.includes(key));
-  const words = given.flatMap(({ key, text }) => {
-    const flag = flags.find((each) => each.key === key);
-    if (flag === undefined) return [];
-    return flag.kind === null ? [`--${flag.name}`] : [`--${flag.name}`, key === 'user' ? text.replace(/:.*/s, '') : text];
-  });
-  return words.map((word) => ` ${quoteForPosixShell(word)}`).join('');
-}
-
-export function argvFormatterOf(given: readonly GivenFlag[]): LineFormatter {
-  const [home, others] = [SELECTING_FLAGS.slice(0, 1), SELECTING_FLAGS.slice(1)].map((keys) => formatSelectingFlags(given, keys));
-  return (line) => `${formatForArgv(line, (words) => `raftkv-tui ${words}${others}`)}${home}`;
+export function argvTargetOf(given: readonly GivenFlag[]): AdviceTarget {
+  return { surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: typedClusterFlags(given) };
 }
 
 const adviseHelp = (command: string | undefined): string => `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
@@ -74,7 +61,7 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   const { spec, words } = position;
   const [first = '', second] = words;
   if (message.startsWith('unknown command')) return unknownCommandError(position, argv);
-  if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second);
+  if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second, position.given);
   const help = adviseHelp(spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec));
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
   if (option !== undefined) return misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help);
@@ -133,19 +120,19 @@ export function wrongCountError(message: string, typed: TypedCommand): UsageErro
 
 function adviseOnGuess({ spec, positional: [argument], given }: TypedCommand): string | null {
   if (argument === undefined || spec.group === 'faults') return null;
-  return answerArgumentGuess(spec.name, quoteForPosixShell(argument), argvFormatterOf(given));
+  return answerArgumentGuess(spec.name, argument, argvTargetOf(given));
 }
 
 /** A pipe needs `-` in place of the last argument, and a value with spaces needs quotes. */
 function adviseOnLastArgument({ spec, positional, given }: TypedCommand): string | null {
-  const format = (words: readonly string[]): string =>
-    argvFormatterOf(given)([spec.name, ...words.map(quoteForPosixShell)].join(' '));
   const own = listFlags(spec.flags).some(({ key }) => given.some((each) => each.key === key));
   const required = spec.params.filter((param) => param.required).length;
   const meaning = DASH_MEANINGS[spec.name];
   if (meaning !== undefined && positional.length === required - 1)
     // A line without the user's own flags, such as --dry-run, would do something else.
-    return own ? `${meaning}, add the argument -` : `${meaning}: ${format([...positional, '-'])}`;
+    return own
+      ? `${meaning}, add the argument -`
+      : `${meaning}: ${formatCommand(argvTargetOf(given), spec.name, [...positional, '-'])}`;
   return spec.params.at(-1)?.kind === 'value' && positional.length > spec.params.length
     ? `quote a value that has spaces, and ${adviseHelp(spec.name)}`
     : null;
@@ -163,24 +150,26 @@ export function completeRefusal(error: unknown, argv: readonly string[]): unknow
 
 /** `help shell` names pages of the manual, but the user may be looking for the command `sh`. Empty for most pages. */
 export function adviseInsteadOfPage(name: string): string {
-  const answer = answerCommandGuess(name, undefined, argvFormatterOf([]));
+  const answer = answerCommandGuess(name, undefined, argvTargetOf([]));
   return answer === null ? '' : `${answer.charAt(0).toUpperCase()}${answer.slice(1)}\n`;
 }
 
-export function unknownFaultError(name: string): UsageError {
+export function unknownFaultError(name: string, given: readonly GivenFlag[] = []): UsageError {
   if (findCommand(name, TOP_LEVEL_SPECS) !== null)
-    return new UsageError(`${name} is not a fault`, { next: `leave out the word fault: raftkv-tui ${name}` });
+    return new UsageError(`${name} is not a fault`, {
+      next: `leave out the word fault: ${formatCommand(argvTargetOf(given), name)}`,
+    });
   return new UsageError(`there is no fault "${name}"`, {
     next: didYouMean(name, FAULT_NAMES) ?? `choose ${FAULT_NAMES.join(', ')}`,
   });
 }
 
 export function unknownHelpError(name: string): UsageError {
-  rejectCliOnlyCommand(name, `help ${name}`);
+  rejectCliOnlyCommand({}, name, `help ${name}`);
   const known = [...HELP_TOPICS.keys(), ...COMMAND_NAMES, ...listManualPages().keys()];
   return new UsageError(`unknown command or topic "${name}"`, {
     next:
-      answerCommandGuess(name, undefined, argvFormatterOf([])) ??
+      answerCommandGuess(name, undefined, argvTargetOf([])) ??
       didYouMean(name, known) ??
       didYouMean(name, FAULT_NAMES, 'fault ') ??
       'see raftkv-tui help --all',
@@ -194,15 +183,20 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
   if (fault !== null) {
     const isIncomplete = words.length === 1 && fault.params.some(({ kind, required }) => required || kind === 'node-set');
     const hasForeignFlag = argv.some((word) => word.startsWith('-') && findFlag(fault, word.replace(/=.*/s, '')) === null);
-    const line = `raftkv-tui fault ${argv.map(quoteForPosixShell).join(' ')}`;
+    const line = formatLine('argv', ['fault', ...argv]);
     const next = isIncomplete || hasForeignFlag ? `see raftkv-tui fault ${name} --help` : line;
     if (fault.name !== 'undo') return new UsageError(message, { next });
-    const revert = argvFormatterOf(given)('revert KEY');
+    const revert = formatCommand(argvTargetOf(given), 'revert KEY');
     return new UsageError(message, { next: `to end a fault: ${next}; to take back a change to a key: ${revert}` });
   }
   const other = findCommand(name, COMMAND_REGISTRY);
-  const isComplete = other !== null && acceptsWords(other, commandLineWordsFromArgv(words.slice(1)));
-  rejectCliOnlyCommand(name, isComplete ? words.map(quoteWordIfNeeded).join(' ') : `help ${name}`);
+  // `words` lacks the command's own flags, without which the line would do something else.
+  const hasOwnFlag = argv.some(
+    (word) => word.startsWith('-') && word !== '--' && !words.includes(word) && findFlag(null, word.replace(/=.*/s, '')) === null,
+  );
+  const args = commandLineWordsFromArgv(words.slice(1)).map((word) => ({ ...word, quoted: true }));
+  const isComplete = other !== null && !hasOwnFlag && acceptsWords(other, args);
+  rejectCliOnlyCommand(argvTargetOf(given), name, isComplete ? name : 'help', isComplete ? words.slice(1) : [name]);
   if (HELP_TOPICS.has(name) || listManualPages().has(name))
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);

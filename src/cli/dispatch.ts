@@ -18,7 +18,7 @@ import {
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import { wrongCountError } from './argv-mistake.ts';
-import { GLOBAL_FLAGS } from './global-flags.ts';
+import { GLOBAL_FLAGS, printableValueOf, typedClusterFlags } from './global-flags.ts';
 import { LOADERS } from './loaders.ts';
 
 export interface ParsedArgv {
@@ -64,11 +64,7 @@ function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly strin
   return given.flatMap(({ key, text }) =>
     flags
       .filter((each) => each.key === key)
-      // The password of `--user NAME:PASSWORD` is not repeated.
-      .map(
-        ({ kind, name }) =>
-          `--${name}${kind === null ? '' : `=${quoteForPosixShell(key === 'user' ? text.replace(/:.*/s, '') : text)}`}`,
-      ),
+      .map(({ kind, name }) => `--${name}${kind === null ? '' : `=${quoteForPosixShell(printableValueOf({ key, text }))}`}`),
   );
 }
 
@@ -113,6 +109,10 @@ function globalsOf(
   // `start` and `torture` have an --engine of their own.
   const usesEnvironment = flags.engine === 'etcd' && !isNamed && !('engine' in spec.flags);
   return {
+    clusterFlags: typedClusterFlags(
+      [...given, ...attached.filter(isClusterUrl).map((text) => ({ key: 'url', text }))],
+      spec.flags,
+    ),
     named: { cluster: flags.cluster, home: flags.home },
     unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
     home: home ?? settings.home ?? null,

@@ -1,12 +1,12 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
-import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
+import { formatCommand } from '../ops/commands/advised-command.ts';
 import { listFlags } from '../ops/commands/flag.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../ops/shell/spellings.ts';
-import { argvFormatterOf } from './argv-mistake.ts';
+import { argvTargetOf } from './argv-mistake.ts';
 import { readArgvPosition } from './argv-position.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 
@@ -23,9 +23,10 @@ const SKIP_VERIFY = '--insecure-skip-tls-verify';
  * UsageError for a command without an equivalent, or with two meanings.
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
+  const target = argvTargetOf(readArgvPosition(argv).given);
   if (argv[0] === 'watch' && argv.indexOf('--') > 1)
     throw new UsageError('watch cannot run a program', {
-      next: 'use a pipe: raftkv-tui watch KEY | while read -r change; do COMMAND; done',
+      next: `use a pipe: ${formatCommand(target, 'watch KEY')} | while read -r change; do COMMAND; done`,
     });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
@@ -43,7 +44,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
   }
   const words = commandLineWordsFromArgv(withCommandFirst(typed));
   const commands = listAvailableCommands('argv', null);
-  const own = translateRedisEtcdSyntax(words, commands, argvFormatterOf(readArgvPosition(argv).given), quoteForPosixShell);
+  const own = translateRedisEtcdSyntax(words, commands, target);
   const [name = '', ...rest] = own.map(({ text }) => text);
   // Users of redis-cli write `GET`.
   const known = findCommand(name, commands) === null ? name : name.toLowerCase();

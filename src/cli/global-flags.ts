@@ -1,6 +1,8 @@
 /** The flags that are valid before and after every command. */
+import { resolve } from 'node:path';
+import type { TypedFlags } from '../base/text/advised-line.ts';
 import { OUTPUT_FORMATS } from '../ops/commands/command.ts';
-import { flag } from '../ops/commands/flag.ts';
+import { type Flags, flag, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 
 export const COMMON_FLAGS = {
   home: flag.file('the folder that holds local clusters (default: $RAFTKV_HOME, or your data folder)', 'dir'),
@@ -29,3 +31,20 @@ export const ETCD_FLAGS = {
 };
 
 export const GLOBAL_FLAGS = { ...COMMON_FLAGS, ...ETCD_FLAGS };
+
+const { cluster, home, url, tokenFile, ca } = COMMON_FLAGS;
+const SELECTING_FLAGS = listFlags({ cluster, home, url, tokenFile, ca, ...ETCD_FLAGS });
+
+/** The typed flags without which an advised line would work on another cluster. A command's `own` flags hide global ones. */
+export function typedClusterFlags(given: readonly GivenFlag[], own: Flags = {}): TypedFlags {
+  const entries = SELECTING_FLAGS.filter(({ key }) => !(key in own)).flatMap(({ key, kind, name }) => {
+    const texts = given
+      .filter((each) => each.key === key)
+      .map((each) => (key === 'home' ? resolve(each.text) : printableValueOf(each)));
+    return texts.length === 0 ? [] : [[name, kind === null || texts] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** The password of `--user NAME:PASSWORD` is never printed. */
+export const printableValueOf = ({ key, text }: GivenFlag): string => (key === 'user' ? text.replace(/:.*/s, '') : text);

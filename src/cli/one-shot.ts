@@ -13,7 +13,7 @@ import type { ActionConsequence } from '../ops/explain/consequence.ts';
 import { differenceNotice, withNotice } from '../ops/shell/spellings.ts';
 import { canPromptUser, confirm } from '../ops/terminal/ask.ts';
 import { installInterruptHandler } from '../ops/terminal/interrupt.ts';
-import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
+import type { CliCommandInvocation, CliIo } from '../ops/terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../ops/terminal/print.ts';
 import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-input.ts';
 import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
@@ -49,7 +49,8 @@ export async function runOneShot(
       marked: [],
       cursor: null,
       commands: COMMAND_REGISTRY,
-      clusterFlags: clusterFlagsOf(globals),
+      surface: 'argv',
+      clusterFlags: globals.clusterFlags,
       isInteractive: io.out.isTTY === true && !globals.json,
       signal: interrupt.signal,
       emit: (part) => printPartialResult(io, globals, part),
@@ -101,24 +102,6 @@ async function openCluster(
       io.err.write(`Waiting for the cluster until the deadline. ${escapeForTerminal(cause)}\n`);
   });
   return { driver, args: { ...args, flags: { ...args.flags, deadline: leftMs } } };
-}
-
-/** The flags that select the same cluster again. */
-function clusterFlagsOf({ caFile, etcd, named, tokenFile, urls }: GlobalCliOptions): readonly string[] {
-  const flags = [
-    ['--cluster', named?.cluster],
-    ['--home', named?.home],
-    ...urls.map((url) => ['--url', url]),
-    ['--token-file', tokenFile],
-    ['--ca', caFile],
-    ['--cert', etcd?.certFile],
-    ['--key', etcd?.keyFile],
-    // `NAME:PASSWORD` is never printed.
-    ['--user', etcd?.user?.split(':')[0]],
-    ['--password-file', etcd?.passwordFile],
-  ];
-  const words = flags.flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
-  return etcd?.skipsVerification === true ? [...words, '--insecure-skip-tls-verify'] : words;
 }
 
 function askToConfirm(

@@ -49,7 +49,7 @@ describe('RaftKvClient.local without a cluster that runs', () => {
     const home = join(folder, 'elsewhere');
     await makeCluster(home, 'demo');
     expect(await problem({ home, cluster: 'demo' })).toBe(
-      `No node of 'demo' runs. Start it with: raftkv-tui start --cluster demo --home '${home}'`,
+      `No node of 'demo' runs. Start it with: raftkv-tui start --cluster demo --home ${home}`,
     );
   });
 
@@ -59,13 +59,13 @@ describe('RaftKvClient.local without a cluster that runs', () => {
     for (const [place, home] of homes.entries()) await makeCluster(home, place === 2 ? 'chosen' : 'default');
     expect(await problem()).toContain("'default' runs. Start it with: raftkv-tui start --cluster default");
     await prefer(JSON.stringify({ home: preferred, cluster: 'chosen' }));
-    expect(await problem()).toContain(`--cluster chosen --home '${preferred}'`);
+    expect(await problem()).toContain(`--cluster chosen --home ${preferred}`);
     expect(await problem({ home: standard, cluster: 'default' })).not.toContain('--home');
     vi.stubEnv('RAFTKV_HOME', environment);
     expect(await problem({ cluster: 'default' })).toBe(
       "No node of 'default' runs. Start it with: raftkv-tui start --cluster default",
     );
-    expect(await problem({ home: given, cluster: 'default' })).toContain(`--home '${given}'`);
+    expect(await problem({ home: given, cluster: 'default' })).toContain(`--home ${given}`);
   });
 
   it('does not guess when the preferences are damaged', async () => {

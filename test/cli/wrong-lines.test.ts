@@ -7,11 +7,12 @@ import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
 import { flagsOf } from '../../src/cli/argv-position.ts';
 import { argvExamples } from '../../src/cli/help.ts';
 import { parseArgv } from '../../src/cli/program.ts';
+import { formatCommand } from '../../src/ops/commands/advised-command.ts';
 import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
 import { bindArguments, findMissingArgument, parseCommandArguments } from '../../src/ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
-import { ARGUMENT_GUESSES, COMMAND_GUESSES, formatForArgv, formatForShell } from '../../src/ops/shell/guesses.ts';
+import { ARGUMENT_GUESSES, COMMAND_GUESSES } from '../../src/ops/shell/guesses.ts';
 import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
 import { clusterStatusOf, contextOf, type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
@@ -152,7 +153,7 @@ describe('a refusal', () => {
   it.each(visible('console'))('of %s at a prompt names a next step', (_, spec) => {
     for (const words of wrongArguments(spec)) {
       const line = [spec.name, ...words].join(' ');
-      const parsed = parseShellLineToCommand(line, contextOf(fakeCluster()), 'console');
+      const parsed = parseShellLineToCommand(line, contextOf(fakeCluster(), { surface: 'console' }));
       if (parsed.ok || parsed.problem.exit !== 2) continue;
       expect(parsed.problem.json, line).toMatchObject({ error: { next: expect.any(String) } });
       const text = parsed.problem.lines.join('\n');
@@ -171,7 +172,7 @@ describe('a refusal', () => {
         expect(exit).toBe(2);
         for (const line of advisedLines(lines.join('\n'))) {
           expect(line).not.toMatch(/--cluster .* --cluster /);
-          if (line.includes('--cluster')) expect(line).toContain("--home '/homes/other'");
+          if (line.includes('--cluster')) expect(line).toContain('--home /homes/other');
           expectParses(line);
         }
       }
@@ -181,8 +182,8 @@ describe('a refusal', () => {
   it('of a guess advises lines that parse, on the command line and in the shell', () => {
     const answers = [...COMMAND_GUESSES.flatMap(([, ...own]) => own), ...ARGUMENT_GUESSES.map(([, , answer]) => answer)];
     for (const line of answers.map(([, template]) => template.replace('$1', 'n1'))) {
-      expectParses(formatForArgv(line, (words) => `raftkv-tui ${words} --cluster demo`));
-      expectParses(formatForShell(line));
+      expectParses(formatCommand({ commands: COMMAND_REGISTRY, surface: 'argv', clusterFlags: { cluster: 'demo' } }, line));
+      expectParses(formatCommand({ commands: COMMAND_REGISTRY }, line));
     }
   });
 

@@ -67,7 +67,7 @@ describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s 
     await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(/Another copy of 'default' runs/);
     await driver.close();
     await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
-      `raftkv-tui separate --cluster default --home '${copy.path}'`,
+      `raftkv-tui separate --cluster default --home ${copy.path}`,
     );
     expect(await states(original.home)).toEqual(['up', 'up', 'down']);
     expect(await city(original.home)).toBe('Oslo');

@@ -1,3 +1,4 @@
+import { textToBytes } from '../byte-text.ts';
 import { escapeForTerminal } from '../safe.ts';
 
 /** Formats a text in double quotes with everything unsafe escaped, so that the shell's parser reads it back unchanged. */
@@ -11,7 +12,16 @@ export function quoteWordIfNeeded(text: string): string {
   return plain ? text : quoteConsoleShellWord(text);
 }
 
-/** Formats text as one word for sh or bash, with quotes only if necessary. */
-export function quoteForPosixShell(text: string): string {
+/** Formats text as one word in a file, such as a unit of systemd, with quotes only if necessary. */
+export function quoteForScript(text: string): string {
   return /^[\w./:@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+/** Formats text as one word to copy into a Unix shell. Invisible characters become the escapes of `$'…'`, which can be printed. */
+export function quoteForPosixShell(text: string): string {
+  if (escapeForTerminal(text) === text) return quoteForScript(text);
+  // Octal escapes have a fixed length in every shell, and do not depend on its locale.
+  const escapeBytes = (character: string): string =>
+    [...textToBytes(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
+  return `$'${[...text].map((each) => (/['\\!]/.test(each) || escapeForTerminal(each) !== each ? escapeBytes(each) : each)).join('')}'`;
 }

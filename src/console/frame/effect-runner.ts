@@ -211,6 +211,8 @@ export class EffectRunner {
       marked,
       cursor,
       signal: this.#running.signal,
+      surface: 'console',
+      clusterFlags: state.clusterFlags,
       console: this.#controls,
       output: this.#output,
       isInteractive: true,
@@ -228,7 +230,7 @@ export class EffectRunner {
     const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
     const { moment } = this.#deps.state();
     const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
-    const prepared = parseShellLineToCommand(line, context, 'console');
+    const prepared = parseShellLineToCommand(line, context);
     const finish = (result: CommandResult, change: string | null = null, action: ClusterAction | null = null): void =>
       this.#deps.dispatch({ type: 'finished', id, line, result, where, change, action });
     if (!prepared.ok) return defer(() => finish(prepared.problem));
@@ -277,7 +279,7 @@ export class EffectRunner {
     const notice = (text: string, severity: 'info' | 'warn'): void =>
       defer(() => this.#deps.dispatch({ type: 'previewed', line, text, severity }));
     const hint = remainingArgumentsHint(line, 'console');
-    const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor), 'console');
+    const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor));
     if (prepared?.ok === true && prepared.command.consequence !== null) {
       const { level, text } = prepared.command.consequence;
       notice(withTargets(line, prepared.command.action, text), level > 0 ? 'warn' : 'info');

@@ -45,7 +45,7 @@ export interface StateOptions
       State,
       'size' | 'status' | 'capabilities' | 'ownsNodes' | 'replay' | 'writable' | 'theme' | 'history' | 'now' | 'wall'
     >,
-    Partial<Pick<State, 'pinned' | 'torture' | 'keymap' | 'metrics' | 'predictions'>> {}
+    Partial<Pick<State, 'clusterFlags' | 'pinned' | 'torture' | 'keymap' | 'metrics' | 'predictions'>> {}
 
 export function createState(panes: Registry, start: StateOptions): State {
   const { keymap = panes.keymap, pinned = null } = start;
@@ -54,6 +54,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     metrics: NO_METRICS,
     predictions: NO_PREDICTIONS,
     torture: null,
+    clusterFlags: {},
     ...start,
     status: alignStatuses(start.status),
     pinned,

@@ -136,6 +136,7 @@ export async function runFullScreenConsole(
     noColor: !globals.color,
     mouse: settings.mouse ?? true,
     keys: buildKeymap(settings.keys),
+    clusterFlags: globals.clusterFlags,
     historyFile: shellHistoryPath(io.env),
     ...more,
   });

@@ -1,5 +1,6 @@
 /** The console for screen readers: prints sentences and a prompt, and repaints nothing. */
 
+import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
@@ -24,7 +25,7 @@ export async function runScreenReaderConsole(
     ...limits,
     spoken: true,
   });
-  const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text));
+  const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text), Date.now, globals.clusterFlags);
   speaker.start();
   try {
     return await session.run();
@@ -36,6 +37,7 @@ export async function runScreenReaderConsole(
 /** Announces important events and each lasting change. A fault has three announcements: forecast, outcome and new state. */
 export class ScreenReaderAnnouncer {
   readonly #driver: ClusterDriver;
+  readonly #clusterFlags: TypedFlags;
   readonly #say: (text: string) => void;
   readonly #stops: ((() => void) | undefined)[] = [];
   readonly #predictions: PredictionAnnouncer;
@@ -43,8 +45,9 @@ export class ScreenReaderAnnouncer {
   #lastSpoken = '';
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now) {
+  constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now, clusterFlags: TypedFlags = {}) {
     this.#driver = driver;
+    this.#clusterFlags = clusterFlags;
     this.#say = say;
     this.#predictions = createPredictionAnnouncer(say, wall);
   }
@@ -95,7 +98,13 @@ export class ScreenReaderAnnouncer {
   }
 
   #diagnosis(): string {
-    const context = { status: this.#driver.status(), events: [], wall: Date.now(), now: performance.now() };
+    const context = {
+      status: this.#driver.status(),
+      events: [],
+      wall: Date.now(),
+      now: performance.now(),
+      clusterFlags: this.#clusterFlags,
+    };
     const findings = listFindings(context);
     const { severity, texts } = healthOf(context, findings);
     const [first] = findings;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -20,7 +21,6 @@ import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
-import { formatClusterSelectionFlags } from '../../ops/terminal/same-cluster.ts';
 import { StatusLine } from '../../ops/terminal/status-line.ts';
 import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/write-access.ts';
 
@@ -131,7 +131,7 @@ function progressReporter(line: StatusLine, onSpawned: () => void): (progress: C
 async function printSummary(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
-  const flag = formatClusterSelectionFlags(invocation);
+  const advise = (command: string): string => formatLine('argv', command, [], globals.clusterFlags);
   const howLaunched = created ? 'created' : 'resumed';
   const what = launched.length === 0 ? 'was running' : howLaunched;
   const count = file.nodes.length;
@@ -140,10 +140,10 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   const lines = [
     `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatElapsedTime(tookMs)}`,
     ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
-    `  put:    raftkv-tui put hello world${flag}`,
-    `  watch:  raftkv-tui attach${flag}`,
-    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   eval "$(raftkv-tui env${flag})"; etcdctl put hello world`]),
-    `  stop:   raftkv-tui stop${flag}`,
+    `  put:    ${advise('put hello world')}`,
+    `  watch:  ${advise('attach')}`,
+    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   eval "$(${advise('env')})"; etcdctl put hello world`]),
+    `  stop:   ${advise('stop')}`,
   ];
   if (!globals.json) {
     await printLinesOrJson(io, globals, lines, null);

@@ -1,10 +1,11 @@
 /** The findings of the cluster that the console shows. */
 import { joinWithConjunction } from '../../base/text/wording.ts';
+import type { AdviceTarget } from '../../ops/commands/advised-command.ts';
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
-import { formatRemedy, type RemedyTarget } from '../../ops/commands/remedy.ts';
+import { formatRemedy } from '../../ops/commands/remedy.ts';
 import { describeNextStep, type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
-import { type DiagnosisContext, listFindings } from '../../ops/explain/findings.ts';
+import { listFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
 import type { State } from './state.ts';
 
@@ -14,17 +15,20 @@ export const findingsOf = memoize(['status', 'events', 'wall', 'now'], ({ events
 
 export const problemsOf = (state: State): readonly Finding[] => findingsOf(state).filter(({ severity }) => severity !== 'info');
 
-export const remedyTarget = ({ status }: Pick<DiagnosisContext, 'status'>): RemedyTarget => ({
+type ShownCluster = Pick<State, 'status'> & Pick<AdviceTarget, 'clusterFlags'>;
+
+export const remedyTarget = ({ status, clusterFlags = {} }: ShownCluster): AdviceTarget => ({
   commands: COMMAND_REGISTRY,
   status,
+  clusterFlags,
 });
 
 /** The health of the cluster in one line, with a remedy as it is typed at the prompt. */
-export function healthOf(context: Pick<DiagnosisContext, 'status'>, findings: readonly Finding[]): HealthSummary {
+export function healthOf(context: ShownCluster, findings: readonly Finding[]): HealthSummary {
   return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)));
 }
 
-export function nextStepOf(context: Pick<DiagnosisContext, 'status'>, finding: Finding): string {
+export function nextStepOf(context: ShownCluster, finding: Finding): string {
   return describeNextStep(finding, (steps) => formatRemedy(steps, remedyTarget(context)));
 }
 

@@ -1,6 +1,7 @@
 /** The state that all panes share. It is immutable: `frame/update.ts` computes the next one. */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { LessonPage } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { ClusterEvent, ClusterStatus, DriverCapability, SafetyChecks } from '../../ops/cluster/driver.ts';
@@ -60,6 +61,8 @@ export interface State {
   readonly writable: boolean;
   /** Why this console cannot be made writable; null if it can. */
   readonly pinned: string | null;
+  /** The flags with which the user selected the cluster, for advised lines. */
+  readonly clusterFlags: TypedFlags;
   readonly theme: ThemeName;
   readonly keymap: Keymap;
   readonly status: ClusterStatus;

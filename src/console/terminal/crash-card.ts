@@ -2,7 +2,9 @@
 
 import { PLATFORM } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
+import { clusterFlagsOf } from '../../ops/commands/advised-command.ts';
 import type { State } from '../state/state.ts';
 
 const LAST_EVENTS = 10;
@@ -28,7 +30,7 @@ export function formatCrashReport(error: unknown, state: State | null): string {
           ),
         ]),
     '',
-    'Please report it with these lines. `raftkv-tui ls` shows the cluster, `raftkv-tui attach` opens it again.',
+    `Please report it with these lines. To open the console again: ${formatLine('argv', 'attach', [], clusterFlagsOf(state ?? {}))}`,
     '',
   ].join('\n');
 }

@@ -1,5 +1,6 @@
 /** The options with which a console is started, and the result with which it ends. */
 
+import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
@@ -21,6 +22,8 @@ export interface ConsoleOptions {
   readonly keys?: { readonly keymap: Keymap; readonly problems: readonly string[] };
   /** File in which the console stores the history of typed commands; null keeps it in memory. */
   readonly historyFile: string | null;
+  /** The flags with which the user selected the cluster, for advised lines. */
+  readonly clusterFlags?: TypedFlags;
   /** Whether the console may change the cluster immediately (default). False: it is read-only until the user permits changes. */
   readonly writable?: boolean;
   readonly startsTraffic?: boolean;

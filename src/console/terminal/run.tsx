@@ -1,12 +1,14 @@
 /** Opens the console on a cluster and closes it again. The terminal is restored even after an error. */
 
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { capabilitiesOf } from '../../ops/cluster/driver.ts';
 import { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { saveClusterRecording } from '../../ops/cluster/recording/recording-file.ts';
+import { clusterFlagsOf } from '../../ops/commands/advised-command.ts';
 import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from '../../ops/shell/job-control.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
@@ -116,6 +118,7 @@ class Session {
       writable: options.writable !== false && options.torture === undefined,
       torture: options.torture === undefined ? null : { progress: null, end: null },
       theme: options.theme,
+      clusterFlags: options.clusterFlags ?? {},
       ...(options.keys === undefined ? {} : { keymap: options.keys.keymap }),
       ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, predictions: options.replay.predictions }),
       history: history.lines,
@@ -317,14 +320,14 @@ class Session {
     const { state } = this.#store;
     const { status, events } = state.live ?? { status: state.status, events: state.events.items };
     const owned = this.#driver.ownsNodes?.() === true;
-    const flag = status.name === 'default' ? '' : ` --cluster ${status.name}`;
+    const flags = clusterFlagsOf({ status, clusterFlags: state.clusterFlags });
     const own = status.faults.filter(({ id }) =>
       events.some(({ seq, kind, fault }) => seq < 0 && kind === 'command' && fault === id),
     );
     const running = [
       `Cluster "${status.name}" is still running.`,
-      `  open: raftkv-tui attach${flag}`,
-      `  stop: raftkv-tui stop${flag}`,
+      `  open: ${formatLine('argv', 'attach', [], flags)}`,
+      `  stop: ${formatLine('argv', 'stop', [], flags)}`,
     ];
     const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
     const ended = `The faults of this console end with it: ${own.map(({ label }) => escapeForTerminal(label)).join('; ')}.`;

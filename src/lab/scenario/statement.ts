@@ -223,7 +223,7 @@ function parseCommand(text: string): ScenarioCommand {
   if (first === undefined) throw new UsageError('the line is empty');
   const spec = findCommand(first.text);
   if (spec === null) {
-    rejectCliOnlyCommand(first.text, line);
+    rejectCliOnlyCommand({}, first.text, line);
     const near = didYouMean(first.text, [
       ...SCENARIO_VERBS.map(({ name }) => name),
       ...commandNamesAndAliases(listAvailableCommands('shell', null)),

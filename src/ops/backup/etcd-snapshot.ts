@@ -1,4 +1,6 @@
 /** `snapshot save FILE`: writes etcd's own snapshot. The file appears only after its checksum is verified. */
+
+import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
@@ -18,7 +20,7 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
     throw new UsageError(`unknown action "${action}" for snapshot`, {
       next:
         action === 'restore'
-          ? `etcdutl restores a snapshot of etcd; to restore a backup of this store: raftkv-tui restore ${file}`
+          ? `etcdutl restores a snapshot of etcd; to restore a backup of this store: ${formatLine('argv', 'restore', [path], globals.clusterFlags)}`
           : 'write snapshot save FILE; etcdutl has status and restore',
     });
   const toOutput = isStandardOutputPath(path);
@@ -30,7 +32,9 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
   const startedAt = performance.now();
   try {
     if (driver.snapshots === undefined)
-      throw new UsageError('snapshot save is for etcd', { next: `raftkv-tui backup ${file} saves all keys of this store` });
+      throw new UsageError('snapshot save is for etcd', {
+        next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
+      });
     const target = await openExportTarget(path, io.out, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(driver.snapshots.stream(interrupt.signal), target, progress);
     const elapsedMs = performance.now() - startedAt;

@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises';
 import { asRevision, asWallClockTime } from '../../base/brand.ts';
 import { realClock } from '../../base/clock.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BackupDescription, BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
@@ -72,7 +72,7 @@ async function beginEmpty(invocation: Invocation): Promise<number> {
   const warning = 'No member has any keys. If their volumes are only missing, mount those instead.';
   const advice = {
     whileServing: '--empty never deletes keys.',
-    whileHalted: `To continue with these keys, run: ${commandLine(invocation, 'recover', '--live')}`,
+    whileHalted: `To continue with these keys, run: ${commandLine(invocation, 'recover')}`,
   };
   const result = await run(invocation, () => [warning], { readBackup, mode: 'empty', advice });
   if (result === null) return 1;
@@ -122,25 +122,23 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
 }
 
 function adviseOnKeys(invocation: Invocation, path: string): LiveRestore['advice'] {
-  const replace = commandLine(invocation, 'restore', path, '--live', '--replace');
+  const replace = commandLine(invocation, 'restore', [path], { replace: true });
   const whileServing = `To replace these keys with the backup, run: ${replace}`;
   return {
     whileServing,
-    whileHalted: `${whileServing}\nTo keep them instead, run: ${commandLine(invocation, 'recover', '--live')}`,
+    whileHalted: `${whileServing}\nTo keep them instead, run: ${commandLine(invocation, 'recover')}`,
   };
 }
 
 /** A command for the same deployment. It is confirmed with --yes only if this one was. */
-function commandLine({ flags, globals }: Invocation, ...words: readonly string[]): string {
-  const { caFile, cluster, tokenFile, urls, yes } = globals;
-  const options = [
-    ['--cluster', isPath(cluster) ? cluster : null],
-    ...urls.map((url) => ['--url', url]),
-    ['--ca', caFile],
-    ['--token-file', tokenFile],
-    ...flags.destroyed.map((names) => ['--destroyed', names]),
-  ].flatMap(([flag, value]) => (flag == null || value == null ? [] : [flag, value]));
-  return ['raftkv-tui', ...words, ...options, ...(yes ? ['--yes'] : [])].map(quoteForPosixShell).join(' ');
+function commandLine({ flags, globals }: Invocation, name: string, args: readonly string[] = [], own: TypedFlags = {}): string {
+  return formatLine('argv', name, args, {
+    live: true,
+    ...own,
+    ...globals.clusterFlags,
+    destroyed: flags.destroyed,
+    yes: globals.yes,
+  });
 }
 
 async function run(
@@ -225,13 +223,7 @@ function describeBackup(backup: BackupDescription, { members }: LivePlan): reado
 }
 
 function describeResult({ members, plan }: LiveResult, { cluster, urls }: Invocation['globals']): readonly string[] {
-  const sync = [
-    'raftkv-tui',
-    'sync',
-    '--cluster',
-    isPath(cluster) ? cluster : './FOLDER',
-    ...urls.flatMap((url) => ['--url', url]),
-  ];
+  const sync = formatLine('argv', 'sync', [], { cluster: isPath(cluster) ? cluster : './FOLDER', url: urls });
   const removed = [...(plan?.silent.keys() ?? [])];
   const from = plan?.best ?? null;
   const kept = members.find(({ id }) => id === from?.id);
@@ -243,7 +235,7 @@ function describeResult({ members, plan }: LiveResult, { cluster, urls }: Invoca
       ? []
       : [
           `  removed:   ${removed.join(', ')}; update the operator's folder, then add nodes with member add`,
-          `             ${sync.map(quoteForPosixShell).join(' ')}`,
+          `             ${sync}`,
         ]),
     '  running programs must open a new client',
   ];

@@ -1,6 +1,6 @@
 /** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
 
-import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { assertStoreFiles } from '../cluster/launch/engine.ts';
 import {
@@ -14,7 +14,6 @@ import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { isLive, recoverOverNetwork } from './live.ts';
 import { describeChoice, describeDisk, describeRecovered } from './wording.ts';
 
@@ -25,14 +24,14 @@ export async function runRecoverCommand(invocation: CliCommandInvocation<'recove
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
   assertStoreFiles('recover', file);
   const result = await recoverCluster(dir, file, (plan) => isConfirmed(invocation, plan, file.name));
-  return report(invocation, result, [`start it: raftkv-tui start${formatClusterSelectionFlags(invocation)}`]);
+  return report(invocation, result, [`start it: ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`]);
 }
 
 async function recoverOne(invocation: CliCommandInvocation, path: string): Promise<number> {
   const folder = await readNodeConfigFromFolder(path);
   const { id } = folder.config;
   return report(invocation, await recoverNode(folder, (plan) => isConfirmed(invocation, plan, id)), [
-    `start its service, or run: raftkv-tui node --config ${quoteWordIfNeeded(folder.path)}`,
+    `start its service, or run: ${formatLine('argv', 'node', [], { config: folder.path })}`,
     `then update the folder of init: raftkv-tui sync ${id} --cluster DIR`,
     `${id} is the only member: add others with raftkv-tui member add, and never start them with their old data`,
   ]);

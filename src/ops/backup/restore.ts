@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { LIMITS } from '../../base/limits.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { createSeed, type RestoredClusterInitialData } from '../../store/node/recovery/seed.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
@@ -18,7 +18,6 @@ import { describeMachineFolders } from '../manage/init.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { staleNotes } from './backup.ts';
 import { loadBackupFile } from './backup-file.ts';
 import { isLive, restoreOverNetwork } from './live.ts';
@@ -46,7 +45,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   // Comes first, because the next refusal offers to delete the cluster.
   if (path.endsWith('/') && !existsSync(path))
     throw new UsageError(`there is no backup file ${path}`, {
-      next: `to restore a folder of keys: raftkv-tui revert --prefix ${quoteForPosixShell(path)}${formatClusterSelectionFlags(invocation)}`,
+      next: `to restore a folder of keys: ${formatLine('argv', 'revert', [], { prefix: path, ...invocation.globals.clusterFlags })}`,
     });
   if (!globals.yes) await assertClusterNameFree(which);
   // A snapshot, or a backup of release 0.2.0, has no quota.
@@ -59,7 +58,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,
-    `  start:     raftkv-tui start${formatClusterSelectionFlags(invocation)}`,
+    `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
   ];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
   await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored) });

@@ -2,7 +2,7 @@
 
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { NodeConfig } from '../../store/node/config/config.ts';
 import { belongTogether } from '../../store/node/config/load-config.ts';
 import { usesPublishedPorts } from './deployment/published-ports.ts';
@@ -51,7 +51,7 @@ async function folderAccess(dir: string): Promise<EtcdAccess> {
   if (endpoints.length > 0) return { endpoints: [...new Set(endpoints)], authorityDir: dir };
   throw new ClusterError(
     `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to settings in its access.json, and run ` +
-      `raftkv-tui sync --cluster ${quoteForPosixShell(dir)}. Then copy each node.json to its machine, and restart the nodes.`,
+      `${formatLine('argv', 'sync', [], { cluster: dir })}. Then copy each node.json to its machine, and restart the nodes.`,
   );
 }
 

@@ -8,6 +8,7 @@ import { realClock } from '../../base/clock.ts';
 import { ClusterError, NoAnswerError } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
 import { sameUrl } from '../../base/same-url.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { editedText } from '../../base/text/edited-text.ts';
 import type { Call } from '../../client/call.ts';
 import { ClusterClient } from '../../client/cluster-client.ts';
@@ -267,7 +268,7 @@ function agreedCluster(found: readonly NodeIdentity[], operatorDir: string | und
   const next =
     operatorDir === undefined
       ? 'give only the URLs of the right one.'
-      : `update the folder from a NODE of the right one: raftkv-tui sync NODE --cluster ${operatorDir}`;
+      : `update the folder from a NODE of the right one: ${formatLine('argv', 'sync NODE', [], { cluster: operatorDir })}`;
   throw new ClusterError(`Nothing was done. ${mix}\nStop the nodes of the abandoned cluster, and ${next}`);
 }
 

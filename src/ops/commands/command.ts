@@ -6,6 +6,7 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
+import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import type { ClusterAction, ClusterDriver, DriverCapability } from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
@@ -65,9 +66,11 @@ export interface CommandContext {
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
   /** Shows `lines` and asks the user whether the command may continue. Absent without a terminal. */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
-  /** On the command line: the flags that selected the cluster, for printed remedies. */
-  readonly clusterFlags?: readonly string[];
-  /** All commands, used to format remedies. */
+  /** Where the command was typed. Absent: `shell`, whose lines scripts and scenarios use too. */
+  readonly surface?: CommandSurface;
+  /** The flags with which the user selected the cluster, for advised lines. */
+  readonly clusterFlags?: TypedFlags;
+  /** All commands, for advised lines. */
   readonly commands?: readonly CommandSpec[];
   /** A person reads the results, so they may have advice, and another form than scripts rely on. */
   readonly isInteractive?: boolean;

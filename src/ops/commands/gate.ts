@@ -9,7 +9,6 @@ import { assert } from '../../base/assert.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
@@ -24,6 +23,7 @@ import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
+import { type AdviceTarget, formatCommand } from './advised-command.ts';
 import {
   argvName,
   type CommandArgs,
@@ -68,7 +68,7 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }
   const consequence = action === null ? null : predictActionConsequence(driver.status(), action);
-  const help = context.clusterFlags === undefined ? `see help ${spec.name}` : `see raftkv-tui ${argvName(spec)} --help`;
+  const help = context.surface === 'argv' ? `see raftkv-tui ${argvName(spec)} --help` : `see help ${spec.name}`;
   let reviewed: CommandReview['run'];
 
   const question: PreparedCommand['question'] = async (where) => {
@@ -96,9 +96,8 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       if (planned !== undefined) return await planned();
       const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
       if (action !== null) {
-        const result = await runAction(driver, action, context.clusterFlags, { signal: context.signal, onProgress });
-        const isCommandLine = context.clusterFlags !== undefined;
-        return isCommandLine && spec.awaitEffect ? await spec.awaitEffect(context, action, result) : result;
+        const result = await runAction(driver, action, context, { signal: context.signal, onProgress });
+        return context.surface === 'argv' && spec.awaitEffect ? await spec.awaitEffect(context, action, result) : result;
       }
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
@@ -185,7 +184,7 @@ function assertForced(driver: ClusterDriver, action: ClusterAction): void {
 export async function runAction(
   driver: ClusterDriver,
   action: ClusterAction,
-  argvFlags?: readonly string[],
+  target: AdviceTarget = {},
   options?: ActionOptions,
 ): Promise<CommandResult> {
   assertForced(driver, action);
@@ -193,11 +192,9 @@ export async function runAction(
   const done = await driver.act(action, options);
   const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;
-  const atPrompt = changed
-    ? `To restore the link: undo. To end the fault: heal ${done.fault}`
-    : `To end it: undo, or heal ${done.fault}`;
-  const heal = ['raftkv-tui', 'fault', 'heal', String(done.fault), ...(argvFlags ?? [])].map(quoteForPosixShell);
-  const end = argvFlags === undefined ? atPrompt : `To end it: ${heal.join(' ')}`;
+  const heal = formatCommand(target, `heal ${done.fault}`);
+  const atPrompt = changed ? `To restore the link: undo. To end the fault: ${heal}` : `To end it: undo, or ${heal}`;
+  const end = target.surface === 'argv' ? `To end it: ${heal}` : atPrompt;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
   return {
     lines: [`${describeDone(action, done)}${id}`, ...notes],

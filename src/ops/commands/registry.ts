@@ -1,8 +1,10 @@
 /** All commands. A name is unique on each surface. */
 
+import { type CommandWords, formatLine } from '../../base/text/advised-line.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { DriverCapability } from '../cluster/driver.ts';
+import { type AdviceTarget, clusterFlagsOf, formatCommand } from './advised-command.ts';
 import { CAN_STOP_COMMAND } from './cluster/can-stop-command.ts';
 import { CLIENTS_COMMAND } from './cluster/clients-command.ts';
 import { CLUSTER_COMMANDS } from './cluster/cluster-commands.ts';
@@ -77,14 +79,22 @@ export function unknownCommandError(
   return new UsageError(`there is no command "${name}"`, { column, next });
 }
 
-/** For a name that a surface does not know: throws a UsageError that says where `line` works, if it does anywhere. */
-export function rejectCliOnlyCommand(name: string, line: string, onCommandLine = `raftkv-tui ${line}`): void {
+/** For a name that a surface does not know: throws a UsageError that says where the line works, if it does anywhere. */
+export function rejectCliOnlyCommand(
+  target: AdviceTarget,
+  name: string,
+  command: CommandWords,
+  args: readonly string[] = [],
+): void {
   const spec = findCommand(name, COMMAND_REGISTRY);
   if (spec === null || spec.isHidden === true) return;
+  const format = (words: CommandWords, rest: readonly string[] = []): string =>
+    formatCommand({ surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: clusterFlagsOf(target) }, words, rest);
+  const line = formatLine('prompt', command, args);
   const [place, next] = {
-    argv: ['on the command line', spec.cluster === 'none' ? `raftkv-tui ${line}` : onCommandLine],
-    shell: ['in the shell and in the console', `open raftkv-tui sh, then type: ${line}`],
-    console: ['in the console', `open raftkv-tui ${spec.needs === 'virtual-time' ? 'debug' : 'attach'}, then type :${line}`],
+    argv: ['on the command line', format(command, args)],
+    shell: ['in the shell and in the console', `open ${format('sh')}, then type: ${line}`],
+    console: ['in the console', `open ${format(spec.needs === 'virtual-time' ? 'debug' : 'attach')}, then type :${line}`],
   }[spec.surfaces[0] ?? 'argv'];
   throw new UsageError(`${spec.name} works ${place}, not here`, { next: next ?? null });
 }

@@ -1,46 +1,25 @@
-/** Prints findings and their remedies. A command is spelled as its spec says, for the surface and the cluster at hand. */
-import { basename, dirname } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
-import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../cluster/driver.ts';
-import { defaultClustersHome } from '../cluster/files/home.ts';
+import type { ClusterDriver, ClusterEvent } from '../cluster/driver.ts';
 import { describeFinding, type Finding, isOutage, type RemedyStep, runCommand } from '../explain/finding.ts';
 import { type DiagnosisContext, listFindings } from '../explain/findings.ts';
-import { argvName, type CommandContext, type CommandSpec } from './command.ts';
-
-export interface RemedyTarget {
-  readonly commands: readonly CommandSpec[];
-  readonly status: Pick<ClusterStatus, 'dir' | 'operatorDir'>;
-  /** On the command line: the flags that selected the cluster. Absent at a prompt. */
-  readonly clusterFlags?: readonly string[] | undefined;
-}
+import { type AdviceTarget, formatCommand, isTypedAtPrompt } from './advised-command.ts';
+import type { CommandContext } from './command.ts';
 
 /** The line for the prompt of the shell or the console; null if the step cannot be typed there. */
-export function promptLineOf(step: RemedyStep, { commands }: RemedyTarget): string | null {
-  if (step.type !== 'command') return null;
-  const isKnown = commands.some(({ name, surfaces }) => name === step.name && surfaces.includes('shell'));
-  return isKnown ? [step.name, ...step.args].join(' ') : null;
+export function promptLineOf(step: RemedyStep, target: AdviceTarget): string | null {
+  return step.type === 'command' && isTypedAtPrompt(target, step.name) ? formatRemedyStep(step, target) : null;
 }
 
-function formatRemedyStep(step: RemedyStep, target: RemedyTarget): string {
+function formatRemedyStep(step: RemedyStep, target: AdviceTarget): string {
   if (step.type === 'manual') return step.machine === undefined ? step.text : `on ${step.machine}: ${step.text}`;
-  const line = target.clusterFlags === undefined ? promptLineOf(step, target) : null;
-  if (line !== null) return line;
-  const spec = target.commands.find(({ name, surfaces }) => name === step.name && surfaces.includes('argv'));
-  assert(spec !== undefined, 'a remedy names a command', () => step);
-  const flags = target.clusterFlags ?? flagsSelecting(target.status);
-  return ['raftkv-tui', argvName(spec), ...[...step.args, ...flags].map(quoteForPosixShell)].join(' ');
-}
-
-function flagsSelecting({ dir, operatorDir }: RemedyTarget['status']): readonly string[] {
-  if (dir === null) return operatorDir === undefined ? [] : ['--cluster', operatorDir];
-  return ['--cluster', basename(dir), ...(dirname(dir) === defaultClustersHome() ? [] : ['--home', dirname(dir)])];
+  assert(target.commands?.some(({ name }) => name === step.name) === true, 'a remedy names a command', () => step);
+  return formatCommand(target, [step.name, ...step.args]);
 }
 
 /** One text for each step. A condition is said once, before the first step that has it. */
-export function formatRemedySteps(steps: readonly RemedyStep[], target: RemedyTarget): readonly string[] {
+export function formatRemedySteps(steps: readonly RemedyStep[], target: AdviceTarget): readonly string[] {
   return steps.map((step, i) => {
     const text = formatRemedyStep(step, target);
     if (step.when === undefined) return text;
@@ -48,13 +27,13 @@ export function formatRemedySteps(steps: readonly RemedyStep[], target: RemedyTa
   });
 }
 
-export const formatRemedy = (steps: readonly RemedyStep[], target: RemedyTarget): string =>
+export const formatRemedy = (steps: readonly RemedyStep[], target: AdviceTarget): string =>
   formatRemedySteps(steps, target).join('; ');
 
 export const markOf = ({ severity }: Finding): string => (severity === 'error' ? '!!' : ' !');
 
 /** The lines of findings. An outage has the remedies of all its causes, so they do not repeat them. */
-export function formatFindings(findings: readonly Finding[], target: RemedyTarget): readonly string[] {
+export function formatFindings(findings: readonly Finding[], target: AdviceTarget): readonly string[] {
   const covered = findings.find(isOutage)?.causes ?? [];
   return findings.flatMap((finding) => [
     `${markOf(finding)} ${describeFinding(finding)}`,
@@ -64,7 +43,7 @@ export function formatFindings(findings: readonly Finding[], target: RemedyTarge
 }
 
 /** Fields are a stable interface: `id` and `fix` are the kind and the remedy. */
-export function findingJson(finding: Finding, target: RemedyTarget): Readonly<Record<string, unknown>> {
+export function findingJson(finding: Finding, target: AdviceTarget): Readonly<Record<string, unknown>> {
   const { evidence, faults = [], kind, nodes, remedy, severity, text } = finding;
   const steps = remedy.map((step) => ({
     command: step.type === 'command' ? formatRemedyStep(step, target) : null,
@@ -82,10 +61,6 @@ export function findingJson(finding: Finding, target: RemedyTarget): Readonly<Re
     steps,
     faults: faults.map(({ id }) => id),
   };
-}
-
-export function remedyTargetOf({ clusterFlags, commands = [], driver }: CommandContext): RemedyTarget {
-  return { commands, status: driver.status(), clusterFlags };
 }
 
 /** What the driver knows now, or at the moment `wall` that it shows. */
@@ -118,10 +93,9 @@ export async function diagnoseFailure(error: unknown, context: CommandContext): 
   if (!isFresh) await driver.refresh(HINT_REFRESH_MS).catch(() => {});
   const finding = listProblems(readDiagnosisContext(driver, wall)).find(explains);
   if (finding === undefined) return null;
-  const target = remedyTargetOf(context);
   const halted = finding.causes?.flatMap(({ kind, nodes }) => (kind === 'halted' ? nodes : [])) ?? [];
-  if (halted.length === 0) return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, target)}`;
+  if (halted.length === 0) return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, context)}`;
   // These remedies can lose writes, so the operator should see the evidence first.
   const cause = halted.length === 1 ? 'does not serve because of its disk' : 'do not serve because of their disks';
-  return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. Next: ${formatRemedy([runCommand('doctor')], target)}`;
+  return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. Next: ${formatRemedy([runCommand('doctor')], context)}`;
 }

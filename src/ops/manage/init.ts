@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { composeMachines, createProjectName } from '../cluster/deployment/compose.ts';
-import { applyCommands, describeImageBuild } from '../cluster/deployment/deployment.ts';
+import { applyCommands, copyCommand, describeImageBuild } from '../cluster/deployment/deployment.ts';
 import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
 import type { Deployment } from '../cluster/deployment/platform.ts';
 import { type MachineAddress, parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
@@ -79,13 +79,14 @@ function placeNodes(flags: InitFlags, name: string): Placement {
 }
 
 export function describeMachineFolders(
-  created: MachineFolders,
+  created: Pick<MachineFolders, 'clusterName' | 'dir'>,
   machines: readonly MachineAddress[],
   deployment: Deployment | null,
   image?: string,
 ): readonly string[] {
   const nearby = relative(process.cwd(), created.dir) || '.';
-  const dir = nearby.startsWith('..') ? created.dir : nearby;
+  // scp would read a leading dash as an option, and a name before a colon as a host.
+  const dir = /^\.\.|^-|:/.test(nearby) ? created.dir : nearby;
   const shown = quoteWordIfNeeded(dir);
   const wrote = `${created.clusterName}: wrote the folders of ${machines.map(({ id }) => id).join(', ')} to ${created.dir}`;
   if (deployment !== null) {
@@ -101,7 +102,8 @@ export function describeMachineFolders(
   return [
     wrote,
     'Copy each to its machine, and start the node there:',
-    ...machines.map(({ id, host }) => `  scp -r ${shown}/${id} ${host.includes(':') ? `[${host}]` : host}:`),
+    ...machines.map((machine) => `  ${copyCommand(dir, machine)}`),
+
     ...machines.map(({ id, host }) => `  ${host}: raftkv-tui node --config ${id}/node.json`),
     `Keep the rest of ${shown} here: ca.key signs the certificates of new nodes.`,
   ];

@@ -1,3 +1,4 @@
+import { formatLine } from '../../base/text/advised-line.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { listClusters } from '../cluster/launch/lifecycle.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -11,7 +12,7 @@ export async function runListClustersCommand({ io, globals }: CliCommandInvocati
   });
   const lines =
     rows.length === 0
-      ? ['no clusters yet; start one with: raftkv-tui start']
+      ? [`no clusters yet; start one with: ${formatLine('argv', 'start', [], globals.clusterFlags)}`]
       : alignTextColumns([['CLUSTER', 'NODES', 'FOLDER'], ...rows]);
   await printLinesOrJson(io, globals, lines, {
     clusters: clusters.map(({ name, dir, nodes, createdAt, problem }) => ({

@@ -1,7 +1,7 @@
+import { formatLine } from '../../base/text/advised-line.ts';
 import { assignNewClusterIdentity } from '../cluster/launch/separate.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
-import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { clusterSelectionFromOptions } from './stop.ts';
 
 export async function runSeparateCommand(invocation: CliCommandInvocation): Promise<number> {
@@ -10,7 +10,7 @@ export async function runSeparateCommand(invocation: CliCommandInvocation): Prom
   const lines = [
     `${file.name} is now independent: it has a new id, new ports and new tokens, and the same data`,
     ...file.nodes.map(({ id, url }) => `  ${id}  ${url}`),
-    `  start:  raftkv-tui start${formatClusterSelectionFlags(invocation)}`,
+    `  start:  ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
   ];
   await printLinesOrJson(io, globals, lines, { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes });
   return 0;

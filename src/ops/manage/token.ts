@@ -5,8 +5,9 @@ import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { quoteForPosixShell, quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { poll } from '../../base/wait.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
@@ -146,7 +147,7 @@ export async function deliverNewToken(cluster: Cluster, token: string): Promise<
 async function deliverTokenChange({ dir, file }: Cluster, token: AccessToken, isAdded: boolean): Promise<readonly string[]> {
   if (file === null)
     return [
-      `The nodes do not know this yet. Next (with --offline if they are not running): raftkv-tui sync --cluster ${quoteForPosixShell(dir)}`,
+      `The nodes do not know this yet. Next (with --offline if they are not running): ${formatLine('argv', 'sync', [], { cluster: dir })}`,
     ];
   const running = (await findMemberProcesses(dir, file)).filter(({ state }) => state === 'up' || state === 'paused');
   const admin = await createLocalClusterClient(dir, file, 'admin').catch(() => null);

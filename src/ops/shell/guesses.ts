@@ -1,13 +1,8 @@
-/** Answers the commands that people type from the habits of other tools with the line that works here. Nothing here runs one. */
+import { type AdviceTarget, formatCommand } from '../commands/advised-command.ts';
+import { COMMAND_REGISTRY } from '../commands/registry.ts';
 
-import { argvName } from '../commands/command.ts';
-import { COMMAND_REGISTRY, findCommand } from '../commands/registry.ts';
-
-/** An explanation, and the line to type as the shell takes it. `$1` in the line stands for the first argument. */
+/** An explanation, and the line to type as the shell takes it. `$1` at its end stands for the first argument. */
 type Answer = readonly [explanation: string, line: string];
-
-/** Writes a line for the place where the user types. */
-export type LineFormatter = (line: string) => string;
 
 const START: Answer = ['to create or resume a cluster', 'start'];
 const START_NODE: Answer = ['to start one node again', 'restart $1'];
@@ -100,37 +95,27 @@ export const ARGUMENT_GUESSES: readonly (readonly [command: string, argument: Re
   ['sh', ANY, ['to run one line in the shell', 'sh -c LINE']],
 ];
 
-function formatAnswers(answers: readonly Answer[], argument: string | undefined, format: LineFormatter): string {
-  return answers
-    .map(([explanation, line]) => `${explanation}: ${format(line.replace('$1', () => argument ?? 'KEY'))}`)
-    .join('; ');
+function formatAnswers(answers: readonly Answer[], argument: string | undefined, target: AdviceTarget): string {
+  const format = (line: string): string =>
+    formatCommand(
+      { ...target, commands: COMMAND_REGISTRY },
+      line.replace(' $1', ''),
+      line.endsWith('$1') ? [argument ?? 'KEY'] : [],
+    );
+  return answers.map(([explanation, line]) => `${explanation}: ${format(line)}`).join('; ');
 }
 
-/** `argument` is the first one, quoted as the user must type it. Null if the name is not a known guess. */
-export function answerCommandGuess(name: string, argument: string | undefined, format: LineFormatter): string | null {
+/** `argument` is the first one. Null if the name is not a known guess. */
+export function answerCommandGuess(name: string, argument: string | undefined, target: AdviceTarget): string | null {
   const [, ...answers] = COMMAND_GUESSES.find(([names]) => names.test(name.toLowerCase())) ?? [];
-  return answers.length === 0 ? null : formatAnswers(answers, argument, format);
+  return answers.length === 0 ? null : formatAnswers(answers, argument, target);
 }
 
 /** Like `answerCommandGuess`, for a command that exists but cannot take `argument`. */
-export function answerArgumentGuess(command: string, argument: string | undefined, format: LineFormatter): string | null {
+export function answerArgumentGuess(command: string, argument: string | undefined, target: AdviceTarget): string | null {
   if (argument === undefined) return null;
   // `n1` could be the name of a cluster too, but hardly ever is.
   const fits = (pattern: RegExp): boolean => pattern.test(argument) && (pattern === NODE || !NODE.test(argument));
   const answers = ARGUMENT_GUESSES.flatMap(([name, pattern, answer]) => (name === command && fits(pattern) ? [answer] : []));
-  return answers.length === 0 ? null : formatAnswers(answers, argument, format);
-}
-
-/** `onCluster` completes a line whose command works on the selected cluster. Other lines name their cluster, or need none. */
-export function formatForArgv(line: string, onCluster: LineFormatter): string {
-  const spec = findCommand(line.replace(/ .*/s, ''), COMMAND_REGISTRY);
-  if (spec === null) return `raftkv-tui ${line}`;
-  const words = line.replace(/^\S+/, argvName(spec));
-  return spec.cluster === 'none' || spec.name === 'ls' || line.includes('--cluster ') ? `raftkv-tui ${words}` : onCluster(words);
-}
-
-/** A command that the shell lacks is written for the command line. */
-export function formatForShell(line: string, onCluster: LineFormatter = (words) => `raftkv-tui ${words}`): string {
-  const name = line.replace(/ .*/s, '');
-  return findCommand(name)?.name === name && !line.includes('--cluster ') ? line : formatForArgv(line, onCluster);
+  return answers.length === 0 ? null : formatAnswers(answers, argument, target);
 }

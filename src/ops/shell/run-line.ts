@@ -1,10 +1,8 @@
 /** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
-import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
-import { cliCommandForCluster, formatHomeFlag } from '../cluster/files/home.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
@@ -21,7 +19,8 @@ import {
   rejectCliOnlyCommand,
   unknownCommandError,
 } from '../commands/registry.ts';
-import { answerArgumentGuess, answerCommandGuess, formatForShell, type LineFormatter } from './guesses.ts';
+import { expandHome } from '../commands/typed-path.ts';
+import { answerArgumentGuess, answerCommandGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -31,21 +30,18 @@ export type CommandPreparationResult =
   | { readonly ok: false; readonly problem: CommandResult };
 
 /** Parses a command line of the shell without running it. An empty line, or one that begins with `#`, does nothing. */
-export function parseShellLineToCommand(
-  line: string,
-  context: CommandContext,
-  surface: CommandSurface = 'shell',
-): CommandPreparationResult {
+export function parseShellLineToCommand(line: string, context: CommandContext): CommandPreparationResult {
+  const { surface = 'shell' } = context;
   let format = context.output?.format();
   try {
     const words = splitCommandLine(line);
     const [first] = words;
     if (first === undefined || first.text.startsWith('#')) return fixedCommand({ lines: [], json: null, exit: 0 });
     const specs = listAvailableCommands(surface, capabilitiesOf(context.driver));
-    if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs));
+    if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs, context));
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
-    return { ok: true, command: prepareWords(typed, specs, context, surface) };
+    return { ok: true, command: prepareWords(typed, specs, context) };
   } catch (error) {
     const problem = errorResult(line, withNextStep(error, adviseHelp(line, surface)));
     return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
@@ -56,15 +52,13 @@ function prepareWords(
   { words, format }: ReturnType<typeof extractOutputFormatFlag>,
   specs: readonly CommandSpec[],
   base: CommandContext,
-  surface: CommandSurface,
 ): PreparedCommand {
   const repeated = parseRepeatCount(words);
   const { node, typed } = splitTargetNode(repeated?.rest ?? words);
-  const formatLine = lineFormatterOf(base);
-  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, formatLine), specs);
+  const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, base), specs);
   const spec = findCommand(name.text, specs);
-  refuseGuessedArgument(name, rest, formatLine);
-  if (spec === null) throw unavailableError([name, ...rest], surface, base);
+  refuseGuessedArgument(name, rest, base);
+  if (spec === null) throw unavailableError([name, ...rest], base);
   const emit = createResultEmitter(base.emit, format);
   const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
   const args = parseCommandArguments(spec, rest);
@@ -78,27 +72,12 @@ function prepareWords(
   };
 }
 
-/** A command of the command line gets the flags that select this cluster. */
-function lineFormatterOf({ driver }: CommandContext): LineFormatter {
-  return (line) => {
-    const formatted = formatForShell(line, (bare) => onThisCluster(driver, bare));
-    const { dir } = driver.status();
-    // A cluster that the line names is looked for in the home of this one.
-    return dir !== null && line.includes('--cluster ') ? formatted + formatHomeFlag(dir) : formatted;
-  };
-}
-
-function onThisCluster(driver: CommandContext['driver'], line: string): string {
-  const { dir } = driver.status();
-  return dir === null ? `with the flags that select this cluster: raftkv-tui ${line}` : cliCommandForCluster(dir, line);
-}
-
 /** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
-function refuseGuessedArgument(name: CommandLineWord, rest: readonly CommandLineWord[], format: LineFormatter): void {
-  const argument = rest.find(({ text }) => !/^-[a-z]+$/.test(text));
-  if (argument === undefined || argument.text.startsWith('--')) return;
+function refuseGuessedArgument(name: CommandLineWord, rest: readonly CommandLineWord[], context: CommandContext): void {
+  const argument = rest.find(({ text, quoted }) => quoted || !/^-[a-z]+$/.test(text));
+  if (argument === undefined || (!argument.quoted && argument.text.startsWith('--'))) return;
   const command = name.text.toLowerCase();
-  const next = answerArgumentGuess(command, quoteWordIfNeeded(argument.text), format);
+  const next = answerArgumentGuess(command, argument.text, context);
   if (next !== null) throw new UsageError(`${command} cannot take "${argument.text}"`, { column: argument.start, next });
 }
 
@@ -108,12 +87,8 @@ function adviseHelp(line: string, surface: CommandSurface): string {
 }
 
 /** Runs a command line of the shell without asking for confirmation. For scripts. */
-export async function runShellLine(
-  line: string,
-  context: CommandContext,
-  surface: CommandSurface = 'shell',
-): Promise<CommandResult> {
-  const prepared = parseShellLineToCommand(line, context, surface);
+export async function runShellLine(line: string, context: CommandContext): Promise<CommandResult> {
+  const prepared = parseShellLineToCommand(line, context);
   return prepared.ok ? prepared.command.run() : prepared.problem;
 }
 
@@ -137,11 +112,8 @@ function withoutGroup(
 
 const OTHER_COMMANDS = 'help lists the commands that work here';
 
-function unavailableError(
-  words: readonly [CommandLineWord, ...CommandLineWord[]],
-  surface: CommandSurface,
-  { driver, readOnlyReason, wall }: CommandContext,
-): UsageError {
+function unavailableError(words: readonly [CommandLineWord, ...CommandLineWord[]], context: CommandContext): UsageError {
+  const { driver, readOnlyReason, surface = 'shell', wall } = context;
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
   // The driver of a past moment has no capabilities, whatever its cluster can do.
@@ -154,28 +126,26 @@ function unavailableError(
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit, { next: OTHER_COMMANDS });
   if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: OTHER_COMMANDS });
-  const line = words
-    .map((word) => (/^[\w=:,./~-]+$/.test(word.text) ? word.text : `'${word.text.replaceAll("'", "'\\''")}'`))
-    .join(' ');
+  const line = words.map((word) => (word.quoted ? word.text : expandHome(word.text)));
   const other = findCommand(text, COMMAND_REGISTRY);
   // The shell reads `-d` as an argument, but the command line as a flag.
   const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
   // A command in capitals, such as `CONFIG GET`, has the arguments of redis-cli.
   const isForeign = hasShortFlag || text !== text.toLowerCase();
-  if (other === null || (!isForeign && acceptsWords(other, words.slice(1))))
-    rejectCliOnlyCommand(text, line, onThisCluster(driver, line));
-  else rejectCliOnlyCommand(text, other.surfaces.includes('argv') ? `${other.name} --help` : `help ${other.name}`);
+  if (other === null || (!isForeign && acceptsWords(other, words.slice(1)))) rejectCliOnlyCommand(context, text, line);
+  else if (other.surfaces.includes('argv')) rejectCliOnlyCommand({}, text, `${other.name} --help`);
+  else rejectCliOnlyCommand(context, text, `help ${other.name}`);
   return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);
 }
 
-function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSpec[]): CommandResult {
+function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSpec[], context: CommandContext): CommandResult {
   const about = words[1];
   if (about === undefined)
     return { lines: formatCommandList(specs), json: { help: formatCommandList(specs) }, exit: 0, prose: true };
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
-    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) rejectCliOnlyCommand(about.text, `${about.text} --help`);
-    const next = answerCommandGuess(about.text, undefined, formatForShell);
+    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) rejectCliOnlyCommand({}, about.text, `${about.text} --help`);
+    const next = answerCommandGuess(about.text, undefined, context);
     if (next !== null) throw new UsageError(`there is no command "${about.text}"`, { column: about.start, next });
     throw unknownCommandError(about.text, specs, about.start);
   }

@@ -2,6 +2,7 @@
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import type { CommandResult } from '../commands/command.ts';
@@ -12,7 +13,6 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printPartialResult } from '../terminal/print.ts';
-import { formatClusterSelectionFlags } from '../terminal/same-cluster.ts';
 import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
@@ -36,20 +36,19 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
     const before = new Set(driver.status().faults.map(({ id }) => id));
     const exit = await runScript(invocation, driver, lines);
     const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
-    if (left.length > 0 && !globals.quiet)
-      io.err.write(`${escapeForTerminal(activeFaultsNotice(left, formatClusterSelectionFlags(invocation)))}\n`);
+    if (left.length > 0 && !globals.quiet) io.err.write(`${escapeForTerminal(activeFaultsNotice(left, globals.clusterFlags))}\n`);
     return exit;
   } finally {
     await driver.close();
   }
 }
 
-function activeFaultsNotice(faults: readonly ActiveFault[], flags: string): string {
+function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): string {
   const [only, ...others] = faults;
   const listed = faults.map(({ id, label }) => `${id} (${label})`).join(', ');
   return others.length === 0
-    ? `fault ${listed} stays active. To end it: raftkv-tui fault heal ${only?.id}${flags}`
-    : `faults ${listed} stay active. To end all: raftkv-tui fault heal${flags}`;
+    ? `fault ${listed} stays active. To end it: ${formatLine('argv', `fault heal ${only?.id}`, [], flags)}`
+    : `faults ${listed} stay active. To end all: ${formatLine('argv', 'fault heal', [], flags)}`;
 }
 
 /** Runs the `given` lines, or reads standard input. Resolves with the exit code of the first that failed. */
@@ -71,6 +70,7 @@ async function runScript(
         driver,
         marked: [],
         cursor: null,
+        clusterFlags: globals.clusterFlags,
         signal: interrupt.signal,
         output,
         lastFailure,

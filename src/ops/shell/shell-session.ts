@@ -52,7 +52,7 @@ export class ShellSession {
   readonly #color: boolean;
   readonly #driver: ClusterDriver;
   readonly #history: LineHistory;
-  readonly #limits: Pick<CommandContext, 'readOnlyReason'>;
+  readonly #fixedContext: Pick<CommandContext, 'readOnlyReason' | 'clusterFlags'>;
   readonly #spoken: boolean;
   readonly #ended = Promise.withResolvers<number>();
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
@@ -75,7 +75,7 @@ export class ShellSession {
     historyFile: string,
     { spoken = false, ...limits }: InteractiveShellOptions = {},
   ) {
-    this.#limits = limits;
+    this.#fixedContext = { ...limits, clusterFlags: globals.clusterFlags };
     this.#spoken = spoken;
     this.#io = io;
     this.#color = globals.color;
@@ -237,7 +237,7 @@ export class ShellSession {
           this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
           return this.#confirm(consequence);
         },
-        ...this.#limits,
+        ...this.#fixedContext,
         output: this.#output,
         lastFailure: this.#lastFailure,
         isInteractive: true,

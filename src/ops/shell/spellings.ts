@@ -1,9 +1,9 @@
 /** Translates commands of redis-cli and etcdctl to those of this program's shell, or explains that there is no equivalent. */
 
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
-import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { smallestKeyAfter } from '../../store/kv/key-order.ts';
+import type { AdviceTarget } from '../commands/advised-command.ts';
 import type { CommandResult, CommandSpec } from '../commands/command.ts';
 import { flag, listFlags } from '../commands/flag.ts';
 import { sortWords } from '../commands/flag-values.ts';
@@ -13,7 +13,7 @@ import { LEASE_ACTION_ALIASES } from '../commands/keys/lease-command.ts';
 import { RANGE_COMMAND } from '../commands/keys/range-commands.ts';
 import { findCommand } from '../commands/registry.ts';
 import { respellEtcdctlFlags } from './etcdctl-flags.ts';
-import { answerCommandGuess, formatForShell, type LineFormatter } from './guesses.ts';
+import { answerCommandGuess } from './guesses.ts';
 
 /** `rest` are the words after the command. Returns null if redis-cli or etcdctl would reject them. */
 type Translation = (rest: readonly CommandLineWord[], first: CommandLineWord) => readonly CommandLineWord[] | null;
@@ -45,8 +45,7 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
 export function translateRedisEtcdSyntax(
   typed: readonly CommandLineWord[],
   specs: readonly CommandSpec[],
-  format: LineFormatter = formatForShell,
-  quote: (text: string) => string = quoteWordIfNeeded,
+  target: AdviceTarget = {},
 ): readonly CommandLineWord[] {
   const [first] = typed;
   if (first === undefined || first.quoted) return typed;
@@ -57,7 +56,7 @@ export function translateRedisEtcdSyntax(
   const translated = Object.hasOwn(TRANSLATIONS, name) ? TRANSLATIONS[name]?.(rest, first) : undefined;
   if (translated !== undefined && translated !== null) return translated;
   const argument = rest.find(({ text }) => !text.startsWith('-'));
-  const next = own === null ? answerCommandGuess(name, argument && quote(argument.text), format) : null;
+  const next = own === null ? answerCommandGuess(name, argument?.text, target) : null;
   if (next === null) return words;
   const what = Object.hasOwn(TRANSLATIONS, name) ? `such form of "${first.text}"` : `command "${first.text}"`;
   throw new UsageError(`there is no ${what}`, { column: first.start, next });

@@ -1,5 +1,6 @@
 /** The streams, the environment and the clusters that a command uses. Tests pass their own. */
 
+import type { TypedFlags } from '../../base/text/advised-line.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { isPath } from '../cluster/files/home.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
@@ -45,6 +46,8 @@ export interface CliIo {
 }
 
 export interface GlobalCliOptions extends ClusterTarget {
+  /** The typed flags that select the cluster, for advised lines. */
+  readonly clusterFlags: TypedFlags;
   readonly json: boolean;
   readonly table?: boolean;
   readonly color: boolean;

@@ -7,7 +7,7 @@ import { parseShellLineToCommand, runShellLine } from '../../../src/ops/shell/ru
 import { clusterStatusOf, contextOf, type FakeCluster, fakeCluster } from './fake-cluster.ts';
 
 function prepare(line: string, context: CommandContext): PreparedCommand {
-  const prepared = parseShellLineToCommand(line, context, 'console');
+  const prepared = parseShellLineToCommand(line, { ...context, surface: 'console' });
   if (!prepared.ok) throw new Error(prepared.problem.lines.join());
   return prepared.command;
 }
@@ -76,9 +76,7 @@ it('says where each command works that the shell lacks', async () => {
   const context = contextOf(fakeCluster({ ...clusterStatusOf(3), dir: '/home/demo' }));
   for (const { name } of COMMAND_REGISTRY.filter(({ name, isHidden }) => findCommand(name) === null && isHidden !== true))
     expect((await runShellLine(name, context)).lines[0]).toContain(`${name} works `);
-  expect((await runShellLine('backup "a $b"', context)).lines[1]).toBe(
-    "  raftkv-tui backup 'a $b' --cluster demo --home '/home'",
-  );
+  expect((await runShellLine('backup "a $b"', context)).lines[1]).toBe("  raftkv-tui backup 'a $b' --cluster demo --home /home");
 });
 
 it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', async (line) => {

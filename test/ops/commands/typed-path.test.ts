@@ -16,6 +16,6 @@ it.each([
   };
   const controls = { saveRecording: open, playScenario: open } as ConsoleControls;
   const context = { driver: new FakeDriver(), marked: [], cursor: null, signal: new AbortController().signal, console: controls };
-  await runShellLine(line, context, 'console');
+  await runShellLine(line, { ...context, surface: 'console' });
   expect(paths).toEqual([path]);
 });

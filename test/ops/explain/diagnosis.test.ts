@@ -196,16 +196,16 @@ it('finds unequal quotas', () => {
 });
 
 describe('a remedy', () => {
-  const fixOf = (status: ClusterStatus, clusterFlags?: readonly string[]): string =>
+  const fixOf = (status: ClusterStatus, clusterFlags?: Record<string, string>): string =>
     formatRemedy(examine(withNode(status, 'n3', { state: 'down' }, null))[0]?.remedy ?? [], {
       commands: COMMAND_REGISTRY,
       status,
-      clusterFlags,
+      ...(clusterFlags && { surface: 'argv', clusterFlags }),
     });
 
   it('is spelled for its surface and its cluster', () => {
     expect(fixOf(fakeClusterStatus(3))).toBe('restart n3');
-    expect(fixOf(fakeClusterStatus(3), ['--home', '/my home'])).toBe("raftkv-tui fault restart n3 --home '/my home'");
-    expect(fixOf(onMachines(3), ['--cluster', './prod'])).toMatch(/^on host-n3: start n3/);
+    expect(fixOf(fakeClusterStatus(3), { home: '/my home' })).toBe("raftkv-tui fault restart n3 --home '/my home'");
+    expect(fixOf(onMachines(3), { cluster: './prod' })).toMatch(/^on host-n3: start n3/);
   });
 });

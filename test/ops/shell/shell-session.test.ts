@@ -14,6 +14,7 @@ const GLOBALS: GlobalCliOptions = {
   urls: [],
   tokenFile: null,
   caFile: null,
+  clusterFlags: {},
   json: false,
   color: false,
   quiet: false,

@@ -74,10 +74,14 @@ export function describeDelivery(deployment: Deployment | null, dir: string): st
 export function applyCommands(deployment: Deployment, dir: string, machines: readonly MachineAddress[]): readonly string[] {
   if (deployment.platform === 'kubernetes') return [`kubectl apply -k ${quote(dir)}`];
   if (deployment.platform === 'compose') return [dir === OPERATOR_MOUNT ? COMPOSE_UP : `(cd ${quote(dir)} && ${COMPOSE_UP})`];
-  return machines.map(({ id, host }) => {
-    const copy = `scp -r ${quote(`${dir}/${id}`)} ${host.includes(':') ? `[${host}]` : host}:`;
-    return `${copy} && ssh ${host} 'sudo sh ${id}/install.sh && rm -r ${id}'`;
-  });
+  return machines.map(
+    (machine) => `${copyCommand(dir, machine)} && ssh ${machine.host} 'sudo sh ${machine.id}/install.sh && rm -r ${machine.id}'`,
+  );
+}
+
+/** The command line that copies a node's folder to its machine. */
+export function copyCommand(dir: string, { id, host }: MachineAddress): string {
+  return `scp -r ${quote(`${dir}/${id}`)} ${quote(host.includes(':') ? `[${host}]:` : `${host}:`)}`;
 }
 
 /** The command line that stops a removed member for good. Its data stay. */

@@ -1,7 +1,7 @@
 /** The unit of a node, and the script that installs it with the node's files. Both are written into each node's folder. */
 import { fileURLToPath } from 'node:url';
 import { packageFileUrl } from '../../../base/package-files.ts';
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { quoteForScript } from '../../../base/text/quote.ts';
 import { INSTALL_SCRIPT, NODE_ARGUMENTS } from './install-script.ts';
 import { CONFIG_DIR, DATA_DIR, type DeploymentFile, type DeploymentPlan, OPEN_FILES } from './layout.ts';
 
@@ -14,7 +14,7 @@ export function systemdFiles({ configs }: DeploymentPlan): readonly DeploymentFi
 
 function unit(): string {
   const paths = [process.execPath, fileURLToPath(packageFileUrl('bin/raftkv-tui.js'))];
-  const program = paths.map((path) => quoteForPosixShell(path).replaceAll('%', '%%')).join(' ');
+  const program = paths.map((path) => quoteForScript(path).replaceAll('%', '%%')).join(' ');
   return `[Unit]
 Description=raftkv-tui node
 Wants=network-online.target

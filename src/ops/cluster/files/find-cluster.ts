@@ -1,11 +1,12 @@
 /** Finds a cluster of this machine by its name. */
 import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import { formatLine } from '../../../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
 import { listClusterNames, listNodeIds, readClusterConfig } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
-import { clusterDirPath, defaultClustersHome, folderHint, formatHomeFlag } from './home.ts';
+import { clusterDirPath, clusterFlagsOfFolder, defaultClustersHome, folderHint } from './home.ts';
 
 export const DEFAULT_CLUSTER_NAME = 'default';
 
@@ -70,7 +71,8 @@ async function unknownCluster(which: ClusterSelector): Promise<string> {
   const guess = name === DEFAULT_CLUSTER_NAME || similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
   const advice = guess + hint;
   const start = advice === '' ? ' Start one' : `${advice} Or start a new cluster`;
-  return `There is no cluster '${name}'.${here}${start} with: raftkv-tui start${name === DEFAULT_CLUSTER_NAME ? '' : ` --cluster ${name}`}${formatHomeFlag(resolveClusterDir(which))}`;
+  const flags = { ...clusterFlagsOfFolder(resolveClusterDir(which)), ...(name === DEFAULT_CLUSTER_NAME && { cluster: null }) };
+  return `There is no cluster '${name}'.${here}${start} with: ${formatLine('argv', 'start', [], flags)}`;
 }
 
 export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { userDataDir } from '../../../base/platform.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
@@ -39,16 +40,16 @@ export function clusterDirPath(home: string, name: string): string {
 
 /** Returns the command line that runs `command` on the cluster in `dir`, whatever cluster the user's preferences select. */
 export function cliCommandForCluster(dir: string, command: string): string {
-  return `raftkv-tui ${command} --cluster ${basename(dir)}${formatHomeFlag(dir)}`;
+  return formatLine('argv', command, [], clusterFlagsOfFolder(dir));
 }
 
-/** Empty if the cluster in `dir` is in the default home. */
-export function formatHomeFlag(dir: string): string {
-  const home = dirname(resolve(dir));
+/** The flags that select the local cluster in `dir`. */
+export function clusterFlagsOfFolder(dir: string): TypedFlags {
+  const [cluster, home] = [basename(dir), dirname(resolve(dir))];
   try {
-    if (home === defaultClustersHome()) return '';
+    if (home === defaultClustersHome()) return { cluster };
   } catch {
     // The user of a container may have no home directory.
   }
-  return ` --home '${home}'`;
+  return { cluster, home };
 }

@@ -2,6 +2,7 @@
 
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { formatLine } from '../../../base/text/advised-line.ts';
 import { poll } from '../../../base/wait.ts';
 import type { NodeConnection } from '../../../client/connection.ts';
 import { isSafeTokenDestination } from '../../../client/leader-finder.ts';
@@ -162,13 +163,13 @@ function selectCluster(dir: string, responses: readonly NodeResponse[], from: Cl
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
   if (only === undefined)
     throw new ClusterError(
-      `${node} does not answer. Start it, or name its address: raftkv-tui sync ${node}=HOST:PORT --cluster ${dir}`,
+      `${node} does not answer. Start it, or name its address: ${formatLine('argv', `sync ${node}=HOST:PORT`, [], { cluster: dir })}`,
     );
   if (others.length === 0) return only;
   const groups = clusters.map((nodes) => nodes.map(({ status }) => status.id).join(', ')).join(' | ');
   throw new ClusterError(
     `Nodes of different clusters answer (${groups}), so nothing was changed. ` +
-      `Name a node of the right one, such as the recovered node: raftkv-tui sync NODE[=HOST:PORT] --cluster ${dir}`,
+      `Name a node of the right one, such as the recovered node: ${formatLine('argv', 'sync NODE[=HOST:PORT]', [], { cluster: dir })}`,
   );
 }
 

@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { formatLine } from '../../../base/text/advised-line.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { nextMemberId, podOf } from '../deployment/pod-names.ts';
@@ -152,7 +153,9 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
   const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
-  const back = `raftkv-tui sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))} --cluster ${control.operatorDir}`;
+  const back = formatLine('argv', `sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))}`, [], {
+    cluster: control.operatorDir,
+  });
   return `${steps} Until then, commands do not reach it. To keep the old address: ${back}`;
 }
 

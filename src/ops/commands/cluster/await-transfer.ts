@@ -5,10 +5,9 @@ import { poll } from '../../../base/wait.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { electionTimeoutMsOf, isReporting } from '../../explain/diagnosis/reports.ts';
-import { runCommand } from '../../explain/finding.ts';
+import { formatCommand } from '../advised-command.ts';
 import type { CommandContext, CommandResult } from '../command.ts';
 import { failedResult } from '../failure.ts';
-import { formatRemedy, remedyTargetOf } from '../remedy.ts';
 
 const REFRESH_MS = 1_000;
 const RETRY_MS = 100;
@@ -32,7 +31,7 @@ export async function awaitTransfer(context: CommandContext, to: NodeId, accepte
   const end = await poll(findEnd, { timeoutMs, intervalMs: RETRY_MS, signal });
   if (end === 'transferred') return { ...accepted, lines: [...accepted.lines, `${to} is now the leader`] };
 
-  const command = (name: string): string => formatRemedy([runCommand(name)], remedyTargetOf(context));
+  const command = (name: string): string => formatCommand(context, name);
   if (end === null) {
     const message = `No node has reported ${to} as the leader yet. The transfer may still succeed.`;
     return failedResult('FAILED', 'unknown', message, `check which node leads: ${command('status')}`, 4);

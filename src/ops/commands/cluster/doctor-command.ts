@@ -6,7 +6,7 @@ import { describeSecondHand } from '../../explain/diagnosis/second-hand.ts';
 import { type FindingKind, isOutage } from '../../explain/finding.ts';
 import { defineCommand } from '../command.ts';
 import { flag } from '../flag.ts';
-import { findingJson, formatFindings, listProblems, readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
+import { findingJson, formatFindings, listProblems, readDiagnosisContext } from '../remedy.ts';
 
 const REFRESH_MS = 1_000;
 /** Findings that can have several causes. They come with what each member sees. */
@@ -54,12 +54,11 @@ export const DOCTOR_COMMAND = defineCommand({
       ...describeSecondHand(status),
       ...listUncompared(status, audit),
     ];
-    const target = remedyTargetOf(context);
-    const lines = formatFindings(problems, target);
+    const lines = formatFindings(problems, context);
     const hasFailed = problems.some(({ kind, severity }) => severity === 'error' || kind === 'uncompared');
     const exitWithoutOutage = hasFailed ? 1 : 0;
     const exit = problems.some(isOutage) ? 4 : exitWithoutOutage;
-    const troubles = problems.map((finding) => findingJson(finding, target));
+    const troubles = problems.map((finding) => findingJson(finding, context));
     return {
       lines: [
         ...(lines.length === 0 ? ['No problems found.'] : lines),

@@ -2,7 +2,7 @@
 
 import { explainTerm } from '../../explain/glossary.ts';
 import { defineCommand } from '../command.ts';
-import { readDiagnosisContext, remedyTargetOf } from '../remedy.ts';
+import { readDiagnosisContext } from '../remedy.ts';
 import { answerWhyQuestion } from './why-question.ts';
 
 const REFRESH_MS = 1_000;
@@ -34,7 +34,7 @@ export const WHY_COMMAND = defineCommand({
     await driver.refresh(REFRESH_MS);
     const explanation = { ...readDiagnosisContext(driver, context.wall), failure: lastFailure };
     const question = args.values.get('about') ?? null;
-    const lines = answerWhyQuestion(explanation, question, { marked, cursor }, remedyTargetOf(context));
+    const lines = answerWhyQuestion(explanation, question, { marked, cursor }, context);
     return { lines, json: { why: lines }, exit: 0, prose: true };
   },
 });

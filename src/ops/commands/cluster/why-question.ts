@@ -11,9 +11,10 @@ import { explainLogEntry } from '../../explain/why-entry.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
 import { explainNodeState } from '../../explain/why-node.ts';
 import { explainRefusedRequest } from '../../explain/why-refused.ts';
+import type { AdviceTarget } from '../advised-command.ts';
 import type { CommandContext } from '../command.ts';
 import { NODE_SELECTOR_KEYWORDS, parseSingleNodeId } from '../node-set.ts';
-import { formatRemedy, type RemedyTarget } from '../remedy.ts';
+import { formatRemedy } from '../remedy.ts';
 
 const MAX_LESSONS = 2;
 /** Maximum age in milliseconds of a failed command that `why` without a question explains. */
@@ -24,7 +25,7 @@ export function answerWhyQuestion(
   context: ExplanationContext,
   about: string | null,
   scope: Pick<CommandContext, 'marked' | 'cursor'>,
-  target: RemedyTarget | null = null,
+  target: AdviceTarget | null = null,
 ): readonly string[] {
   const findings = listFindings({ ...context, now: context.wall });
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
@@ -53,7 +54,7 @@ export function answerWhyQuestion(
 }
 
 /** The findings, and the first remedy that is more than asking `why` again. */
-function findingLines(findings: readonly Finding[], target: RemedyTarget | null): readonly string[] {
+function findingLines(findings: readonly Finding[], target: AdviceTarget | null): readonly string[] {
   const remedy = findings.find((each) => each.remedy.some((step) => step.type !== 'command' || step.name !== 'why'))?.remedy;
   return [
     ...findings.map(describeFinding),

@@ -2,10 +2,11 @@
 
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { formatCommand } from '../advised-command.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { adviseRevert, EXIT_CODES, formatCommand, warnOfLoss } from './change/advice.ts';
+import { adviseRevert, EXIT_CODES, warnOfLoss } from './change/advice.ts';
 import { inquiryOptions } from './change/batch.ts';
 import { countDone, execute, journalUpdateOf, type Run, startRun } from './change/executor.ts';
 import { countKeys, type Plan, planCopy } from './change/plan.ts';

@@ -8,12 +8,13 @@ import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { singleKeyRange } from '../../../store/kv/key-order.ts';
+import { formatCommand } from '../advised-command.ts';
 import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, writtenKey } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { commandResultFromError, failureOf } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { diagnoseFailure } from '../remedy.ts';
-import { adviseRevert, formatCommand } from './change/advice.ts';
+import { adviseRevert } from './change/advice.ts';
 import { countDone, execute, journalUpdateOf, lastRevisionOf, type Outcome, type Stop } from './change/executor.ts';
 import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
 import { describeProgress, describeRemarks } from './change/wording.ts';
@@ -62,7 +63,10 @@ export const DELETE_COMMAND = defineCommand({
     }
     if (range !== null) return deleteRange(context, args, range, await planUnseen(context, args, range));
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
-    if (args.flags.inBatches) throw new UsageError('--in-batches is for a range', { next: `write del ${key} alone` });
+    if (args.flags.inBatches)
+      throw new UsageError('--in-batches is for a range', {
+        next: `write ${formatCommand(context, 'del', [key], { 'dry-run': args.flags.dryRun, 'if-revision': args.flags.ifRevision })}`,
+      });
     const revision = args.flags.ifRevision;
     return revision === null ? deleteKey(context, args, key) : deleteUnchangedKey(context, args, key, revision);
   },

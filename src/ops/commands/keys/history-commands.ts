@@ -14,6 +14,7 @@ import type {
   WatchQuery,
 } from '../../../client/kv-client.ts';
 import { predictEtcdDatabaseAction } from '../../explain/database-consequence.ts';
+import { formatCommand } from '../advised-command.ts';
 import {
   type CommandArgs,
   type CommandContext,
@@ -24,7 +25,6 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions, revisionFlag } from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
-import { formatCommand } from './change/advice.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
 import { formatChangedValue, INCOMPLETE_LIST, readRecentChanges, readTimes } from './recent-changes.ts';

@@ -10,6 +10,7 @@ import type { RetryUnknownOptions } from '../../../client/call.ts';
 import type { RetriedWrite, Written } from '../../../client/kv-client.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
+import { formatCommand } from '../advised-command.ts';
 import {
   type CommandArgs,
   type CommandContext,
@@ -20,7 +21,6 @@ import {
 } from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { formatCommand } from './change/advice.ts';
 import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
 import { explainFolder, withAdvice } from './folder.ts';

@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import { RpcError } from '../../../base/errors.ts';
+import { formatLine } from '../../../base/text/advised-line.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
@@ -14,6 +15,7 @@ import { ClaimTimeoutError, Locks, type OwnedName, UnansweredClaimError } from '
 import { type ElectionWinner, NameElection } from '../../../client/lock/name-election.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
+import { clusterFlagsOf, formatCommand } from '../advised-command.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
@@ -86,15 +88,24 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
     const value = args.values.get('value');
     const isReading = args.flags.owner || args.flags.listen;
     if (isReading && value !== undefined)
-      throw new UsageError('--owner and --listen take no value or program', { next: `write claim ${name} --owner` });
+      throw new UsageError('--owner and --listen take no value or program', {
+        next: `write ${formatCommand(context, 'claim', [name], { owner: true })}`,
+      });
     if (!isReading && value === undefined)
       throw new UsageError('claim needs VALUE', {
-        next: `write claim ${name} VALUE; claim ${name} --owner shows the value of the current leader`,
+        next: `write ${formatCommand(context, 'claim', [name, 'VALUE'])}; ${formatCommand(context, 'claim', [name], { owner: true })} shows the value of the current leader`,
       });
     if (value !== undefined) return ownName(context, args, name, value);
     return args.flags.listen ? observeOwners(context, name) : showOwner(context, name);
   },
 });
+
+function programAtPromptError(context: CommandContext, { values }: CommandArgs): UsageError {
+  const names = [...values.values()];
+  const words = names.some((name) => name.startsWith('-')) ? ['--', ...names] : [...names, '--'];
+  const line = formatLine('argv', [values.has('value') ? 'claim' : 'lock', ...words], ['COMMAND'], clusterFlagsOf(context));
+  return new UsageError('only the command line can run a program', { next: `quit the shell, then run: ${line}` });
+}
 
 async function ownName(
   context: CommandContext,
@@ -103,10 +114,7 @@ async function ownName(
   value: string,
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
-  if (args.rest.length > 0 && context.runExternalProgram === undefined)
-    throw new UsageError('only the command line can run a program', {
-      next: `quit the shell, then run: raftkv-tui lock ${name} -- COMMAND`,
-    });
+  if (args.rest.length > 0 && context.runExternalProgram === undefined) throw programAtPromptError(context, args);
   if (args.rest.length === 0 && args.flags.leaveBackground)
     throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
   const locks = new Locks(store);

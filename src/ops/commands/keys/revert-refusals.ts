@@ -2,12 +2,14 @@
 
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { isTransient, RpcError } from '../../../base/errors.ts';
+import type { TypedFlags } from '../../../base/text/advised-line.ts';
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { CallOptions, PutOrDeleteEvent } from '../../../client/kv-client.ts';
+import { formatCommand } from '../advised-command.ts';
 import type { CommandContext } from '../command.ts';
-import { commonPrefixOf, formatCommand, formatRevert, type TypedFlags } from './change/advice.ts';
+import { commonPrefixOf, formatRevert } from './change/advice.ts';
 import { isCompacted, type KeySelection, rangeOf } from './change/selection.ts';
 import { listSome } from './change/wording.ts';
 import { describeFolder, findFolder, listPossibleFolders } from './folder.ts';

@@ -5,10 +5,10 @@ import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
+import { formatCommand } from '../advised-command.ts';
 import { defineCommand } from '../command.ts';
 import { getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
-import { formatCommand } from './change/advice.ts';
 import { excerptAround, type KeyMatch, parseKeySearch, toValueSearch } from './key-search.ts';
 import { noteReadablePart } from './readable-part.ts';
 

@@ -66,7 +66,7 @@ describe('the fault menu', () => {
       const items = buildFaultMenu({ status, capabilities: EVERY_CAPABILITY }, [id]);
       expect(new Set(items.map(({ key }) => key)).size).toBe(items.length);
       for (const { line, action } of items) {
-        const parsed = parseShellLineToCommand(line, context, 'console');
+        const parsed = parseShellLineToCommand(line, { ...context, surface: 'console' });
         expect(parsed.ok, line).toBe(true);
         if (parsed.ok && action !== null) expect(parsed.command.action, line).toEqual(action);
       }

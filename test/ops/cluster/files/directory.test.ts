@@ -76,7 +76,7 @@ describe('the folder of a cluster', () => {
     );
     await expect(findCluster({ home, name: 'dmeo' })).rejects.toThrow('Did you mean demo? Or start a new cluster with');
     await expect(findCluster({ home: join(home, 'none') })).rejects.toThrow(
-      `no cluster 'default'. Start one with: raftkv-tui start --home '${join(home, 'none')}'`,
+      `no cluster 'default'. Start one with: raftkv-tui start --home ${join(home, 'none')}`,
     );
   });
 
@@ -177,7 +177,7 @@ describe('names', () => {
   );
 
   it('are told with their home, so that a command that is copied means the same cluster', () => {
-    expect(cliCommandForCluster(join(home, 'demo'), 'stop')).toBe(`raftkv-tui stop --cluster demo --home '${home}'`);
+    expect(cliCommandForCluster(join(home, 'demo'), 'stop')).toBe(`raftkv-tui stop --cluster demo --home ${home}`);
     expect(cliCommandForCluster(join(defaultClustersHome(), 'default'), 'stop')).toBe('raftkv-tui stop --cluster default');
   });
 

@@ -42,7 +42,10 @@ const withTarget = (heardAgoMs: number): ClusterStatus =>
   });
 
 /** Runs `transfer n2` on a cluster in which the transfer is pending for 2 s, and which then has the status `end`. */
-async function transfer(end: ClusterStatus, context: Partial<CommandContext> = { clusterFlags: ['--cluster', 'prod'] }) {
+async function transfer(
+  end: ClusterStatus,
+  context: Partial<CommandContext> = { surface: 'argv', clusterFlags: { cluster: 'prod' } },
+) {
   const startedAt = Date.now();
   const cluster = fakeCluster();
   cluster.status = () => (Date.now() - startedAt < 2_000 ? ledBy('n1', { transferTo: n2 }) : end);
@@ -83,7 +86,7 @@ it.each([
 
 it('stops waiting at Ctrl-C', async () => {
   const stop = new AbortController();
-  const result = transfer(ledBy('n2'), { clusterFlags: [], signal: stop.signal });
+  const result = transfer(ledBy('n2'), { surface: 'argv', signal: stop.signal });
   stop.abort();
   expect(await result).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
 });

@@ -76,7 +76,7 @@ it('finds a range delete of unknown outcome in the history, although the range h
 
 it('writes its advice for the command line', async () => {
   const { type } = await openShell();
-  const { text } = await type('rename a/1 "-b c"', { isInteractive: true, clusterFlags: ['--cluster', 'demo'] });
+  const { text } = await type('rename a/1 "-b c"', { isInteractive: true, surface: 'argv', clusterFlags: { cluster: 'demo' } });
   expect(text).toContain("To take it back: raftkv-tui revert --to 2 --until 3 --cluster demo -- a/1 '-b c'");
 });
 

@@ -1,8 +1,8 @@
-/** The commands that previews and results advise, written for the place where the user will type them. */
+/** Advises how to take a change of keys back, or how to keep a copy first. */
 
-import { quoteForPosixShell, quoteWordIfNeeded } from '../../../../base/text/quote.ts';
+import type { TypedFlags } from '../../../../base/text/advised-line.ts';
 import type { CallOptions } from '../../../../client/kv-client.ts';
-import { cliCommandForCluster } from '../../../cluster/files/home.ts';
+import { formatCommand } from '../../advised-command.ts';
 import type { CommandContext, CommandReview } from '../../command.ts';
 import { inquiryOptions } from './batch.ts';
 import { lastRevisionOf, type Outcome } from './executor.ts';
@@ -13,30 +13,6 @@ import { NOT_IN_HISTORY } from './wording.ts';
 
 /** For a plan that stopped: an error, a condition that did not hold, and an unknown outcome. */
 export const EXIT_CODES = { failed: 1, conflict: 3, unknown: 4 } as const;
-
-export type TypedFlags = Readonly<Record<string, readonly string[] | string | number | boolean | null>>;
-
-/** A value that begins with a dash could be read as a flag. The shell's quotes prevent that, but a Unix shell removes them. */
-const formatFlagValue = (flag: string, quoted: string): string => `--${flag}${/^'?-/.test(quoted) ? '=' : ' '}${quoted}`;
-
-export function formatCommand(
-  { clusterFlags }: CommandContext,
-  name: string,
-  keys: readonly string[],
-  flags: TypedFlags,
-): string {
-  const quote = clusterFlags === undefined ? quoteWordIfNeeded : quoteForPosixShell;
-  const given = Object.entries(flags).flatMap(([flag, values]) =>
-    [values]
-      .flat()
-      .filter((value) => value !== null && value !== false)
-      .map((value) => (value === true ? `--${flag}` : formatFlagValue(flag, quote(String(value))))),
-  );
-  if (clusterFlags === undefined) return [name, ...keys.map(quote), ...given].join(' ');
-  const [words, options] = [keys.map(quote), [...given, ...clusterFlags.map(quote)]];
-  const rest = keys.some((key) => key.startsWith('-')) ? [...options, '--', ...words] : [...words, ...options];
-  return ['raftkv-tui', name, ...rest].join(' ');
-}
 
 export function formatRevert(context: CommandContext, scope: readonly KeySelection[], flags: TypedFlags): string {
   const namesOf = (isPrefix: boolean): string[] => scope.filter((each) => each.isPrefix === isPrefix).map(({ name }) => name);
@@ -61,11 +37,9 @@ export async function warnOfLoss(
 ): Promise<CommandReview['details']> {
   const problem = await findRevertProblem(context.driver, changes);
   if (problem === null) return [];
-  const [prefix, { dir }] = [commonPrefixOf(scope.map(({ name }) => name)), context.driver.status()];
-  const line = `export keys.ndjson${prefix === '' ? '' : ` ${formatFlagValue('prefix', quoteForPosixShell(prefix))}`}`;
-  if (context.clusterFlags !== undefined) return [problem, `To keep a copy, first run: ${formatCommand(context, line, [], {})}`];
-  if (dir !== null) return [problem, `To keep a copy, first run: ${cliCommandForCluster(dir, line)}`];
-  return [problem, `To keep a copy, first run this with the flags that select the cluster: raftkv-tui ${line}`];
+  // An argument of a process cannot hold a zero byte, and ours must be UTF-8. A shorter prefix covers the same keys.
+  const prefix = commonPrefixOf(scope.map(({ name }) => name)).replace(/[\0\p{Cs}].*/su, '');
+  return [problem, `To keep a copy, first run: ${formatCommand(context, 'export', ['keys.ndjson'], { prefix: prefix || null })}`];
 }
 
 /** Tells a person how to take the change back, after checking that this works. `scope` contains all keys that it wrote. */
