@@ -234,6 +234,8 @@ export const LIMITS = {
   peerSendBufferBytes: MAX_JSON_BYTES_PER_UNIT * INFLIGHT_BYTES + PEER_FRAME_BYTES,
   wsFragments: 64,
   wsBufferedChunks: 4_096,
+  /** Pongs that may wait behind a large frame. A node's pings take longer to reach this than `maxRequestDeadlineMs`. */
+  wsPendingPongs: 1_024,
 
   // The limits from this line on apply to injected faults.
   minStallMs: 50,

@@ -12,6 +12,7 @@ export function webSocketLimitOptions(maxPayload: number) {
     maxPayload,
     maxFragments: LIMITS.wsFragments,
     maxBufferedChunks: LIMITS.wsBufferedChunks,
+    maxPendingAutoPongs: LIMITS.wsPendingPongs,
     closeTimeout: CLOSE_MS,
     skipUTF8Validation: false,
   } as const;

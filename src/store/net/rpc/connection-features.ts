@@ -17,12 +17,14 @@ export const BATCH_WRITES_HEADER = 'x-raftkv-batch-writes';
 const SHARED_NOTICES = 'x-raftkv-shared-notices';
 const BINARY_KEYS = 'x-raftkv-binary-keys';
 const FAILED_STARTS = 'x-raftkv-failed-starts';
+const PENDING_PONGS = 'x-raftkv-pending-pongs';
 
 /** Headers of a client's WebSocket upgrade request that tell the server what the client accepts. */
 export const CLIENT_FEATURE_HEADERS = {
   [BATCH_CALLS]: `${LIMITS.batchCalls}`,
   [SHARED_NOTICES]: '1',
   [BINARY_KEYS]: '1',
+  [PENDING_PONGS]: `${LIMITS.wsPendingPongs}`,
 } as const;
 
 /** Headers of the server's response that tell the client what the server accepts. */
@@ -58,6 +60,8 @@ export interface ConnectionFeatures {
   readonly sendsBinaryKeys: boolean;
   /** Whether the node has the method `node.noteFailedStart`. */
   readonly notesFailedStarts: boolean;
+  /** The number of unsent pongs beyond which the client ends the connection; null if it did not report one. */
+  readonly pendingPongs: number | null;
   /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
   readonly stream: Duplex | null;
   /** Whether this end has accepted the connection, and so sends its frames without a mask. */
@@ -75,6 +79,7 @@ const NO_FEATURES: ConnectionFeatures = {
   sharesNotices: false,
   sendsBinaryKeys: false,
   notesFailedStarts: false,
+  pendingPongs: null,
   stream: null,
   isServer: false,
 };
@@ -98,6 +103,7 @@ export function rememberConnectionFeatures(
     sharesNotices: headers[SHARED_NOTICES] === '1',
     sendsBinaryKeys: headers[BINARY_KEYS] === '1',
     notesFailedStarts: headers[FAILED_STARTS] === '1',
+    pendingPongs: countIn(headers[PENDING_PONGS]),
     stream,
     isServer,
   });

@@ -21,6 +21,7 @@ import { FrameWriter, flushQueuedWebSocketFrames } from './frame-writer.ts';
 import { LivenessMonitor } from './liveness-monitor.ts';
 import { CLOSED, OutgoingCalls, type UnsentCallReason } from './outgoing-calls.ts';
 import { encodeRefusals, isPlainCall } from './plain-refusals.ts';
+import { RECEIVING, RECEIVING_EVERY_MS, ReceivingPings } from './receiving-pings.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
 import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
@@ -28,9 +29,6 @@ import { buildRpcErrorResponse } from './wire-errors.ts';
 const GOING_AWAY = 1001;
 /** The reason with which a stopping node states that it has answered every call that it ran. */
 const DRAINED = 'drained';
-/** The text of the pings by which a node reports that a large call is arriving. Older clients ignore the text of a ping. */
-const RECEIVING = 'receiving';
-const RECEIVING_EVERY_MS = 100;
 const TRY_AGAIN_LATER = 1013;
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
@@ -55,6 +53,8 @@ export class RpcSocket {
   #badFrames = 0;
   /** When the frame that is arriving has begun, or was last reported; null between frames. */
   #partAt: number | null = null;
+  /** Created when a call first arrives slowly, which never happens on most connections. */
+  #receivingPings: ReceivingPings | null = null;
   #progressAt = Number.NEGATIVE_INFINITY;
   #refusal: { readonly kind: ErrorKind; readonly onRefused: () => void } | null = null;
 
@@ -218,10 +218,13 @@ export class RpcSocket {
   #onPart(): void {
     const now = this.#options.clock.now();
     this.#partAt ??= now;
-    if (now - this.#partAt < RECEIVING_EVERY_MS || !this.isOpen) return;
+    if (now - this.#partAt < (this.#receivingPings?.everyMs ?? RECEIVING_EVERY_MS) || !this.isOpen) return;
     this.#partAt = now;
     if (this.role === 'server') this.#progressAt = now;
-    else if (this.#socket.bufferedAmount === 0) this.#socket.ping(RECEIVING);
+    else {
+      this.#receivingPings ??= new ReceivingPings(this.#socket);
+      this.#receivingPings.send();
+    }
   }
 
   #parse(data: Buffer, onCalls: (calls: RpcCallFrame) => void): void {
