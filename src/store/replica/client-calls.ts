@@ -153,10 +153,12 @@ export class ClientCalls {
 
   /**
    * Returns STORAGE_FULL if a write must be refused for lack of space, otherwise null. On a full disk, reads continue and entries
-   * that did not fit wait in memory. Refusing further writes limits that memory.
+   * that did not fit wait in memory. Refusing further writes limits that memory. Only the leader knows whether the cluster has
+   * room, so any other member returns NOT_LEADER.
    */
   #findStorageRefusal(growsStore: boolean): ErrorKind | null {
     const isOverLimit = growsStore && this.#options.refusesGrowth?.(this.#parts.state.machine.dataBytes) === true;
-    return isOverLimit || this.#parts.fullDisk.refuses(growsStore) ? 'STORAGE_FULL' : null;
+    if (!isOverLimit && !this.#parts.fullDisk.refuses(growsStore)) return null;
+    return this.#parts.core.isLeader ? 'STORAGE_FULL' : 'NOT_LEADER';
   }
 }
