@@ -117,6 +117,10 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return this.machine;
   }
 
+  stuckError(): RpcError | null {
+    return null;
+  }
+
   servingError(): RpcError | null {
     return this.unfit;
   }

@@ -29,6 +29,7 @@ const FINDING_KINDS = [
   'packet-loss',
   'cut-off',
   'snapshot',
+  'stuck',
   'node-down',
   'unknown',
   'moving',

@@ -41,6 +41,7 @@ const CAUSED_BY: Partial<Record<FindingKind, readonly ActiveFault['kind'][]>> = 
   'disk-stalled': ['disk'],
   'slow-disk': ['disk'],
   snapshot: ['disk'],
+  stuck: ['disk', 'link', 'isolate', 'partition'],
   lag: ['disk', 'link', 'isolate', 'partition'],
 };
 

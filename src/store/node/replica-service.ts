@@ -33,6 +33,7 @@ import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic, PeerConnectionStatus } from '../replica/status.ts';
+import { describeStuck } from '../replica/stuck-timer.ts';
 import type { NodeFaultController } from './faults/published-faults.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
 import type { NodePublisher } from './report/publisher.ts';
@@ -108,6 +109,7 @@ export function replicaStatus(
     checkpoints: replica.gauges.checkpoints(),
     ...(replica.stateExchange.divergence === null ? {} : { divergence: replica.stateExchange.divergence }),
     ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
+    ...(replica.isStuck && { isStuck: true }),
     queues: replica.gauges.queues(),
     ...(replica.gauges.isSnapshotOverdue && { isSnapshotOverdue: true }),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
@@ -164,7 +166,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         if (outcome.ok) resolve();
         else reject(this.#refusal(outcome.error));
       };
-      this.#options.replica.read(this.#deadline(deadlineMs), done, path);
+      const { replica } = this.#options;
+      // A stuck follower would wait for the read's index until the deadline.
+      replica.read(this.#deadline(deadlineMs), done, replica.isStuck ? 'leader' : path);
     });
   }
 
@@ -238,6 +242,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     return notServing === null || notServing.reason === 'stopping'
       ? null
       : new RpcError('NO_QUORUM', { detail: notServing.detail });
+  }
+
+  stuckError(): RpcError | null {
+    const { id, replica } = this.#options;
+    return replica.isStuck ? new RpcError('NO_QUORUM', { detail: `${describeStuck(id)}.` }) : null;
   }
 
   status(): MemberStatus {

@@ -18,6 +18,7 @@ import { Persister } from './persister.ts';
 import type { RaftTransport } from './ports.ts';
 import { Snapshotter } from './snapshotter.ts';
 import { StateExchange } from './state-exchange.ts';
+import { StuckTimer } from './stuck-timer.ts';
 import { tracedTransport } from './trace.ts';
 
 /** What the parts may ask of the loop. */
@@ -44,6 +45,7 @@ export interface ReplicaParts {
   readonly persister: Persister;
   readonly snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
+  readonly stuckTimer: StuckTimer;
   readonly gauges: ReplicaGauges;
 }
 
@@ -127,6 +129,7 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     persister,
     snapshotter,
     fullDisk,
+    stuckTimer: new StuckTimer(electionMs),
     gauges,
   };
 }

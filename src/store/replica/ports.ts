@@ -100,6 +100,8 @@ export interface SnapshotStore {
   readonly newest: SnapshotWithHistory | null;
   /** Called before a snapshot becomes valid without its history. A later warning could be lost in a crash. */
   onHistoryLost: (error: Error) => void;
+  /** Called for each portion of a received snapshot that is read back and loaded. */
+  onLoadProgress: () => void;
   /** A snapshot becomes valid only after this has succeeded. `receivedIndex` is its last index, or null if it is the node's own. */
   beforePublish: (receivedIndex: LogIndex | null, done: ErrorFirstCallback) => void;
   /**

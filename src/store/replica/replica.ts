@@ -90,7 +90,8 @@ export class Replica {
     members.turn(now);
 
     // 3. Timers come last, so that a late one never overtakes a heartbeat or a sign that the disk works.
-    if (persister.takeProgress()) core.noteDiskProgress(now);
+    const hasDiskAdvanced = persister.takeProgress();
+    if (hasDiskAdvanced) core.noteDiskProgress(now);
     if (core.deadline <= now && this.#halted === null) core.step(now, { type: 'tick' });
     leases.turn(now);
 
@@ -102,17 +103,19 @@ export class Replica {
     this.#applyCommitted();
     if (!state.hasUnfinishedEntry) this.#serveReaders();
 
+    this.#noteProgress(hasDiskAdvanced);
     this.#prepareNextTurn(now);
   }
 
   #stepThroughInbox(now: Millis): void {
-    const { core, entryGate, status } = this.#parts;
+    const { core, entryGate, status, stuckTimer } = this.#parts;
     const { knownFeatures } = core;
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const input of inbox) {
       if (this.#halted !== null) break;
       const traceVerdict = input.type === 'message' ? this.#options.tracer?.receiving(input.message, status) : null;
+      if (input.type === 'message' && input.message.type === 'append-request') stuckTimer.onAppendRequest(input.message, now);
       entryGate.received(input);
       core.step(now, input);
       traceVerdict?.(core.verdict);
@@ -193,6 +196,13 @@ export class Replica {
     if (this.machine.revision === this.#announcedRevision) return;
     this.#announcedRevision = this.machine.revision;
     this.#options.onChange?.();
+  }
+
+  /** The disk also writes other files, so its operations count only while the log or a leader's snapshot waits for them. */
+  #noteProgress(hasDiskAdvanced: boolean): void {
+    const { persister, snapshotter, state, stuckTimer } = this.#parts;
+    const hasStored = snapshotter.incoming.takeProgress(hasDiskAdvanced) || (hasDiskAdvanced && persister.batches > 0);
+    stuckTimer.afterTurn(state.index, hasStored || state.hasBacklog);
   }
 
   #prepareNextTurn(now: Millis): void {
@@ -302,6 +312,10 @@ export class Replica {
   /** The halt or the suspension of this member; null if it has neither. */
   get halted(): Halt | null {
     return this.#halted ?? this.suspension;
+  }
+
+  get isStuck(): boolean {
+    return this.#parts.stuckTimer.isStuck && this.notServing === null;
   }
 
   get notServing(): NotServing | null {

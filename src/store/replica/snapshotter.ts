@@ -14,6 +14,7 @@ import { createSnapshotChunkSource, type SnapshotChunkSource } from '../kv/snaps
 import { PackedRow } from '../raft/log/packed-row.ts';
 import type { InstallSnapshot, RaftCoreInput, RaftMessage, SnapshotPieceToSend } from '../raft/messages.ts';
 import type { LogEntry, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+import { IncomingProgress } from './incoming-progress.ts';
 import { looksRestored } from './origin.ts';
 import type { CancelFunction, RaftLogStore, RecoveredNodeState, SnapshotStore, SnapshotWithHistory } from './ports.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
@@ -103,6 +104,7 @@ interface PinnedState {
 }
 
 export class Snapshotter {
+  readonly incoming = new IncomingProgress();
   readonly #options: SnapshotterOptions;
   readonly #policy: SnapshotPolicy;
   /** The size of the log entries that were applied since the newest snapshot. */
@@ -136,6 +138,7 @@ export class Snapshotter {
       },
     });
     options.store.onHistoryLost = options.onHistoryLost;
+    options.store.onLoadProgress = () => this.incoming.onStep();
     const historyError = options.store.newest?.historyError;
     if (historyError !== undefined) options.onHistoryLost(historyError);
   }
@@ -232,10 +235,16 @@ export class Snapshotter {
   /** Stores a piece and acknowledges its bytes. The Raft core itself reports an installed snapshot to the leader. */
   receivePiece({ from: to, term, snapshot, offset, data }: InstallSnapshot): void {
     const { accept, id: from, onSnapshotError, send, store } = this.#options;
-    store.receive({ snapshot, offset, data: Buffer.from(data, 'base64') }, (error, received) => {
+    const bytes = Buffer.from(data, 'base64');
+    this.incoming.onPiece(offset);
+    store.receive({ snapshot, offset, data: bytes }, (error, received) => {
       if (this.#stopped) return;
-      if (error !== null) return onSnapshotError(error);
+      if (error !== null) {
+        this.incoming.onPieceDone(offset, 'failed');
+        return onSnapshotError(error);
+      }
       const { loaded, next } = received;
+      this.incoming.onPieceDone(offset, loaded !== null || next === offset + bytes.length ? 'stored' : 'ignored');
       if (loaded === null) {
         send({ type: 'install-snapshot-reply', from, to, term, last: snapshot.last, next });
         return;
@@ -249,6 +258,7 @@ export class Snapshotter {
   restored({ last }: StoredSnapshot): KvMachine | null {
     const machine = this.#received.get(last.index) ?? null;
     this.#cancel();
+    this.incoming.onInstalled();
     this.#bytesSince = 0;
     this.#triedAt = last.index;
     this.#batchedSince = 0;

@@ -197,6 +197,10 @@ const problemFields = () => ({
   commitWaitMs: nonNegativeIntSchema
     .optional()
     .describe('How long entries have waited without any commit. Present only from 1,000 ms.'),
+  isStuck: z
+    .boolean()
+    .optional()
+    .describe("Only while the node has been behind its leader's commit index for 5 s without advancing."),
   snapshotFailure: z
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()

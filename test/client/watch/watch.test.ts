@@ -42,6 +42,7 @@ class Node {
       },
       leader: () => (this.hasLeader ? { id: asNodeId('n1'), url: '' } : null),
       servingError: () => null,
+      stuckError: () => null,
     },
     realClock,
   );

@@ -6,7 +6,7 @@ import type { Int64, KeyValue, ResponseHeader } from '../../../store/etcd-proto/
 import type { Init } from '../../../store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import type { StoredKeyValue } from '../../../store/kv/commands.ts';
-import { CODES, EtcdError, etcdError } from '../../../store/net/etcd-api/errors.ts';
+import { CODES, EtcdError, etcdError, notRunError } from '../../../store/net/etcd-api/errors.ts';
 import { ClientMachine } from '../clients/client-machine.ts';
 import { REPEATABLE_VALUE } from '../clients/history.ts';
 import type { SimCluster } from '../machine/cluster.ts';
@@ -32,7 +32,9 @@ const TTL_SECONDS = 2;
 const RENEW_MS = 400;
 const LOCK_ATTEMPTS = 3;
 /** These say that a write was not proposed. */
-const DEFINITE = (['noLeader', 'tooManyRequests', 'noSpace'] as const).map((name) => etcdError(name).message);
+const DEFINITE = [etcdError('noLeader'), etcdError('tooManyRequests'), etcdError('noSpace'), notRunError()].map(
+  ({ message }) => message,
+);
 /** A node answers with these only if it has a bug, or if it misjudges a valid request. */
 const NEVER: readonly number[] = [CODES.invalid, CODES.denied, CODES.unimplemented, CODES.unauthenticated];
 

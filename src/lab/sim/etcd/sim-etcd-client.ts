@@ -1,3 +1,4 @@
+import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { Init } from '../../../store/etcd-proto/schema.ts';
@@ -31,6 +32,8 @@ const unavailable = (text: string): EtcdError => new EtcdError(CODES.unavailable
  * unavailable, the next one goes to a random member.
  */
 export class SimEtcdClient {
+  /** Replaces the random choices of the node, and of whether a call requires a leader. */
+  pinned: { readonly node: NodeId; readonly needsLeader: boolean } | null = null;
   readonly #cluster: SimCluster;
   readonly #ports: SimEtcdPorts;
   readonly #machine: ClientMachine;
@@ -77,7 +80,7 @@ export class SimEtcdClient {
     const cancelTimer = this.#clock.after(timeoutMs, () => end(deadlineError()));
     const receive = (message: Buffer): void => void (calls.has(end) && onResponse(responseDeserialize(message)));
     const token = this.#machine.limitedToken?.token ?? SIM_TOKENS.client;
-    const headers = { method, token, timeoutMs, needsLeader: this.#random.next() < 0.5 };
+    const headers = { method, token, timeoutMs, needsLeader: this.pinned?.needsLeader ?? this.#random.next() < 0.5 };
     calls.add(end);
     socket.transmit(() => {
       node = channel.open?.(headers, { receive, end });
@@ -97,7 +100,7 @@ export class SimEtcdClient {
   #connect(): Channel | null {
     if (this.#channel !== null) return this.#channel;
     const { committedMembers, network, nodes } = this.#cluster;
-    const id = committedMembers[this.#random.integer(0, committedMembers.length)];
+    const id = this.pinned?.node ?? committedMembers[this.#random.integer(0, committedMembers.length)];
     // The reference model knows only one history, so it could not judge the answers of a node on a foreign folder.
     const port = id === undefined || nodes.get(id)?.folder.isStranger !== false ? null : this.#ports.find(id);
     if (port === null) return null;

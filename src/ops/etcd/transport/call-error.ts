@@ -65,7 +65,7 @@ export function lacksLeader(error: unknown): error is EtcdCallError {
 }
 
 /** Requests that etcd refused before it proposed them. They have the status code of a lost connection. */
-const NOT_PROPOSED = /no leader|rpc not supported for learner|not capable|raft proposal dropped/;
+const NOT_PROPOSED = /no leader|rpc not supported for learner|not capable|raft proposal dropped|there is no connection available/;
 
 /** Refusals that are known by their text, since the code differs between releases and services. */
 const BY_TEXT: readonly (readonly [RegExp, ErrorKind, reason?: string])[] = [

@@ -4,6 +4,7 @@ import { majority } from '../../../base/majority.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
+import { describeStuck } from '../../../store/replica/stuck-timer.ts';
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached, isUp, listVoters } from '../connectivity.ts';
@@ -30,6 +31,7 @@ export function findStorageProblems(cluster: ClusterStatus): readonly Finding[] 
     findDivergence,
     findFullDisk,
     findStalledDisk,
+    findStuckNode,
     findSnapshotFailure,
     findOverdueSnapshot,
     findLag,
@@ -96,6 +98,18 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
   const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
   const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk responds`)];
   return { kind: 'disk-stalled', severity: 'warn', nodes: [id], text: `The disk of ${id} does not answer.`, evidence, remedy };
+}
+
+function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+  // A node that waits with an empty disk has a finding of its own, and has never had clients.
+  if (status.isStuck !== true || status.waitsFor !== undefined) return null;
+  const evidence = [
+    'It is not ready and ends its watches, so that clients move to other nodes. Its stale reads return old data.',
+  ];
+  if (status.etcdApi !== undefined)
+    evidence.push("On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.");
+  const remedy = [onMachines(cluster, [id], `check the disk of ${id} and its link to the leader; it catches up once both work`)];
+  return { kind: 'stuck', severity: 'warn', nodes: [id], text: `${describeStuck(id)}.`, evidence, remedy };
 }
 
 function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {

@@ -89,6 +89,8 @@ export interface NodeKvService {
   nameSession(session: number, name: string): void;
   /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
   servingError(): RpcError | null;
+  /** Returns the error for calls that would wait for this node to apply entries, if it is stuck; null if it is not. */
+  stuckError(): RpcError | null;
   status(): MemberStatus;
   /** Costs far less than `status`. Every client asks for it repeatedly while there is no leader. */
   role(): MemberRole;

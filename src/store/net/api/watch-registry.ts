@@ -21,7 +21,7 @@ import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
 type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'> & { readonly link?: ClientLink | null | undefined };
 type Watcher = Connection & Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
-type Service = Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'peek' | 'servingError'>;
+type Service = Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'peek' | 'servingError' | 'stuckError'>;
 type Notice = RpcMethodParams<'kv.event'>;
 
 /** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
@@ -237,8 +237,9 @@ export class WatchRegistry {
   #tick(): void {
     const now = this.#clock.now();
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
-    if (now - this.#leaderSeenAt >= LEADERLESS_MS) {
-      const detail = 'this node has not heard from a leader for a while, so its data may be stale';
+    const stuckError = this.#service.stuckError();
+    if (stuckError !== null || now - this.#leaderSeenAt >= LEADERLESS_MS) {
+      const detail = stuckError?.message ?? 'this node has not heard from a leader for a while, so its data may be stale';
       for (const watch of this.#all()) {
         if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
         // The next tick continues, so that the election is not held up.

@@ -20,6 +20,7 @@ import { Reading } from './reading.ts';
 import { allRequests, isSerializable, rangeOf, transactionOf } from './requests.ts';
 import { mapSlices, type PaceStep } from './slices.ts';
 import { EtcdStreams } from './streams.ts';
+import { checkAvailable, findUnavailable } from './unavailable.ts';
 import { hasChangedKeys } from './writes.ts';
 
 export interface EtcdApiOptions extends EtcdClusterOptions, OpenCallOptions, AccessCheckOptions {
@@ -91,7 +92,7 @@ export class EtcdApi {
   /** Catches up with a leader and learns the URLs of the members, until `signal` aborts. */
   async start(signal: AbortSignal): Promise<void> {
     void this.#cluster.learn(signal);
-    void this.#open.endLeaderlessStreams(signal);
+    void this.#open.endUnservedCalls(signal);
     const canRead = () => this.#service.leader() !== null && this.isHealthy(LIMITS.requestDeadlineMs);
     this.#open.hasCaughtUp = (await poll(canRead, { clock: this.clock, timeoutMs: Number.POSITIVE_INFINITY, signal })) !== null;
   }
@@ -102,6 +103,7 @@ export class EtcdApi {
 
   /** Whether a linearizable read succeeds. */
   async isHealthy(deadlineMs = 1_000): Promise<boolean> {
+    if (findUnavailable(this.#service, 'Range') !== null) return false;
     return this.#leader.catchUp(deadlineMs).then(
       () => true,
       () => false,
@@ -119,7 +121,8 @@ export class EtcdApi {
   }
 
   async unary<M extends MethodName>(method: M, request: RequestOf<M>, call: Call): Promise<Init<ResponseOf<M>>> {
-    if (call.needsLeader && !this.#open.hasCaughtUp) await this.#open.waitUntilReady(timeLeftMs(call));
+    if (call.needsLeader && !this.#open.hasCaughtUp) await this.#open.waitForStart(timeLeftMs(call));
+    checkAvailable(this.#service, method, request);
     if (call.needsLeader && !this.#open.seesLeader()) await this.#open.waitForElection();
     this.#count(method, call);
     const answered = this.#respond(method, request as never, call);
@@ -203,9 +206,9 @@ export class EtcdApi {
         await this.#cluster.moveLeader(request, timeLeftMs(call));
         return {};
       case 'Lock':
-        return this.#open.run(call, false, (ended) => this.#locks.lock(request, call, ended));
+        return this.#open.run(method, call, (ended) => this.#locks.lock(request, call, ended));
       case 'Campaign':
-        return this.#open.run(call, false, (ended) => this.#locks.campaign(request, call, ended));
+        return this.#open.run(method, call, (ended) => this.#locks.campaign(request, call, ended));
       case 'Unlock':
         return this.#locks.unlock(request, call);
       case 'Proclaim':
@@ -232,7 +235,8 @@ export class EtcdApi {
   }
 
   async #reading(isLocal: boolean, call: Call): Promise<Reading> {
-    if (this.#service.servingError() !== null) throw etcdError('corrupt');
+    const servingError = this.#service.servingError();
+    if (servingError !== null) throw ownError('unavailable', servingError.message);
     await this.#leader.begin();
     if (!isLocal) await this.#leader.confirm(call);
     return new Reading(

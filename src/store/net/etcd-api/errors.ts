@@ -60,7 +60,6 @@ const KNOWN = {
   noLeader: [CODES.unavailable, 'no leader'],
   timedOut: [CODES.unavailable, 'request timed out'],
   stopped: [CODES.unavailable, 'server stopped'],
-  corrupt: [15, 'corrupt cluster'],
   loginFailed: [CODES.invalid, 'authentication failed, invalid user ID or password'],
   loginOff: [CODES.precondition, 'authentication is not enabled'],
   invalidToken: [CODES.unauthenticated, 'invalid auth token'],
@@ -75,6 +74,9 @@ export function etcdError(name: keyof typeof KNOWN): EtcdError {
 /** These two have the texts of Go's contexts, as in etcd. */
 export const cancelledError = (): EtcdError => new EtcdError(CODES.cancelled, 'context canceled');
 export const deadlineError = (): EtcdError => new EtcdError(CODES.deadline, 'context deadline exceeded');
+
+/** For a call of which nothing has run. etcd's Go client repeats a write at its next endpoint only if it gets gRPC's own text. */
+export const notRunError = (): EtcdError => new EtcdError(CODES.unavailable, 'there is no connection available');
 
 /** An error that etcd does not have. */
 export function ownError(code: keyof typeof CODES, text: string): EtcdError {

@@ -1,13 +1,17 @@
 import { type Clock, sleep } from '../../../base/clock.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { poll } from '../../../base/wait.ts';
+import type { MethodName } from '../../etcd-proto/services.ts';
 import type { NodeKvService } from '../api/service.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
-import type { Call } from './call.ts';
+import { type Call, isStream } from './call.ts';
 import { cancelledError, deadlineError, type EtcdError, etcdError, ownError } from './errors.ts';
+import { findUnavailable } from './unavailable.ts';
 
 const TICK_MS = 50;
-export const LEADERLESS_MS = 3_000;
+const LEADERLESS_MS = 3_000;
+/** Clients open a refused stream again without a pause, also if they know no other node. */
+const REFUSAL_DELAY_MS = 250;
 /** A follower of etcd believes in a dead leader for this long, so its clients do not expect "no leader" any sooner. */
 const ELECTION_WAIT_MS = 1_000;
 /** Streams that are ended in one tick, so that the election is not held up. */
@@ -22,7 +26,7 @@ export interface OpenCallOptions {
   readonly overloads: OverloadCounter;
 }
 
-/** Holds calls back while the node starts or an election runs, and ends the long ones when the leader is lost or the node stops. */
+/** Holds calls back while the node starts or an election runs, and ends the long ones when the node cannot serve them. */
 export class OpenCalls {
   readonly #options: OpenCallOptions;
   readonly #service: NodeKvService;
@@ -30,7 +34,7 @@ export class OpenCalls {
   /** Ends each stream that needs a leader. */
   readonly #needLeader = new Set<(error: EtcdError) => void>();
   /** Ends each stream and each wait for a lock. */
-  readonly #open = new Set<(error: EtcdError) => void>();
+  readonly #open = new Map<(error: EtcdError) => void, MethodName>();
   #isStopping = false;
   /** Whether this process has once applied all that a leader had committed. */
   hasCaughtUp = false;
@@ -44,11 +48,27 @@ export class OpenCalls {
     this.#clock = options.clock;
   }
 
-  async endLeaderlessStreams(signal: AbortSignal): Promise<void> {
+  async endUnservedCalls(signal: AbortSignal): Promise<void> {
     for (; !signal.aborted; await sleep(this.#clock, TICK_MS, signal)) {
+      if (this.#open.size > 0 && this.#isUnavailable) this.#endUnavailable();
       if (this.seesLeader() || this.#clock.now() - this.#leaderSeenAt <= LEADERLESS_MS) continue;
       const error = etcdError('noLeader');
       for (const end of [...this.#needLeader].slice(0, ENDED_AT_ONCE)) end(error);
+    }
+  }
+
+  get #isUnavailable(): boolean {
+    return (this.#service.servingError() ?? this.#service.stuckError()) !== null;
+  }
+
+  #endUnavailable(): void {
+    let ended = 0;
+    for (const [end, method] of this.#open) {
+      const error = findUnavailable(this.#service, method);
+      if (error === null) continue;
+      end(error);
+      ended += 1;
+      if (ended === ENDED_AT_ONCE) return;
     }
   }
 
@@ -68,18 +88,32 @@ export class OpenCalls {
     this.#election = null;
   }
 
-  /** Resolves with false if the node is still starting, or has stopped serving, after `timeoutMs`. */
-  async waitUntilReady(timeoutMs: number): Promise<boolean> {
-    const isReady = (): boolean => this.hasCaughtUp && this.#service.servingError() === null;
-    await poll(() => isReady() || this.#isStopping, { clock: this.#clock, timeoutMs });
-    return isReady();
+  /** Waits until the node has caught up, or has turned out to be unable to. Resolves with false if it is still starting. */
+  async waitForStart(timeoutMs: number): Promise<boolean> {
+    const hasStarted = (): boolean => this.hasCaughtUp || this.#isUnavailable;
+    await poll(() => hasStarted() || this.#isStopping, { clock: this.#clock, timeoutMs });
+    return hasStarted();
+  }
+
+  /**
+   * etcd serves nothing until it has caught up, so a client that reconnects never gets "no leader", which ends its watches, and a
+   * new watch gets no old events. Here a stream waits for a while, and then fails with an error after which clients try again,
+   * also on other nodes.
+   */
+  async admitStream(method: MethodName): Promise<void> {
+    if (!(await this.waitForStart(LEADERLESS_MS)))
+      throw ownError('unavailable', 'this node is starting, and has not caught up with a leader');
+    const error = findUnavailable(this.#service, method);
+    if (error === null) return;
+    await sleep(this.#clock, REFUSAL_DELAY_MS);
+    throw error;
   }
 
   /**
    * Runs a call that may last for hours. Its signal aborts, with the error for the client as its reason, when the client cancels,
-   * at the deadline, when the node stops, and with `needsLeader` when the leader is lost.
+   * at the deadline, when the node stops or becomes unavailable, and for a stream that needs a leader when that is lost.
    */
-  async run<Result>(call: Call, needsLeader: boolean, run: (ended: AbortSignal) => Promise<Result>): Promise<Result> {
+  async run<Result>(method: MethodName, call: Call, run: (ended: AbortSignal) => Promise<Result>): Promise<Result> {
     if (this.#isStopping) throw etcdError('stopped');
     if (call.isCancelled()) throw cancelledError();
     if (this.#open.size >= this.#options.maxStreams) {
@@ -90,8 +124,8 @@ export class OpenCalls {
     }
     const ended = new AbortController();
     const end = (error: EtcdError): void => ended.abort(error);
-    this.#open.add(end);
-    if (needsLeader) this.#needLeader.add(end);
+    this.#open.set(end, method);
+    if (call.needsLeader && isStream(method)) this.#needLeader.add(end);
     call.onClose(() => end(cancelledError()));
     const leftMs = call.expiresAt - this.#clock.now();
     const cancelTimer = Number.isFinite(leftMs) ? this.#clock.after(leftMs, () => end(deadlineError())) : null;
@@ -109,6 +143,6 @@ export class OpenCalls {
   stop(): void {
     this.#isStopping = true;
     const error = etcdError('stopped');
-    for (const end of this.#open) end(error);
+    for (const end of this.#open.keys()) end(error);
   }
 }

@@ -11,7 +11,7 @@ import { toClientRequest } from './client-request.ts';
 import { etcdError, ownError } from './errors.ts';
 import type { LeaderRoute } from './leader-route.ts';
 import type { LockService } from './lock-service.ts';
-import { LEADERLESS_MS, type OpenCalls } from './open-calls.ts';
+import type { OpenCalls } from './open-calls.ts';
 import { WatchStream } from './watch-stream.ts';
 
 const TICK_MS = 50;
@@ -45,22 +45,14 @@ export class EtcdStreams {
     return [...this.#streams].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /**
-   * Resolves when the stream is to end without an error. etcd serves nothing until it has caught up, so a client that reconnects
-   * never gets "no leader", which ends its watches, and a new watch gets no old events. Here the stream waits for a while,
-   * and then fails with an error after which clients try again, also on other nodes.
-   */
+  /** Resolves when the stream is to end without an error. */
   async serve(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
-    if (!(await this.#parts.open.waitUntilReady(LEADERLESS_MS)))
-      throw ownError(
-        'unavailable',
-        this.#parts.service.servingError()?.message ?? 'this node is starting, and has not caught up with a leader',
-      );
+    await this.#parts.open.admitStream(method);
     if (call.needsLeader && !this.#parts.open.seesLeader()) await this.#parts.open.waitForElection();
     if (call.needsLeader && this.#parts.service.leader() === null) throw etcdError('noLeader');
     // The deadline ends the stream as a whole, and does not apply to each of its messages.
     const each = { ...call, needsLeader: false, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
-    await this.#parts.open.run(call, call.needsLeader, async (ended) => {
+    await this.#parts.open.run(method, call, async (ended) => {
       if (method === 'Observe') return this.#observe(stream as Stream<'Observe'>, each, ended);
       const { promise, resolve, reject } = Promise.withResolvers<void>();
       const cleanups: (() => void)[] = [];

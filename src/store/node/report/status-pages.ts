@@ -2,6 +2,7 @@
 import { createJsonHttpPage, createTextHttpPage, type HttpPage, type HttpPageHandler } from '../../net/http-pages.ts';
 import { findWithdrawal } from '../../replica/not-serving.ts';
 import type { MemberStatus } from '../../replica/status.ts';
+import { describeStuck } from '../../replica/stuck-timer.ts';
 import type { NodeMetrics } from './metrics.ts';
 
 /** Maximum number of committed but unapplied entries with which a node still counts as ready. */
@@ -22,6 +23,7 @@ export function describeNodeUnreadiness(status: MemberStatus): string | null {
   if (withdrawal !== null) return withdrawal.detail;
   if (leader === null) return 'the node knows no leader';
   if (repairing) return 'the node is restoring lost log entries from the leader';
+  if (status.isStuck === true) return describeStuck(status.id);
   const backlog = commitIndex - appliedIndex;
   return backlog > MAX_APPLY_BACKLOG ? `the node has not yet applied ${backlog} committed entries` : null;
 }

@@ -140,6 +140,8 @@ export interface MemberStatus {
   readonly diskWaitMs?: number | undefined;
   /** How long entries have waited without any commit. Present only from 1,000 ms. */
   readonly commitWaitMs?: number | undefined;
+  /** Only while the node has been behind its leader's commit index for 5 s without advancing. */
+  readonly isStuck?: boolean | undefined;
   /** The last error of a snapshot, and the number of errors since one succeeded. */
   readonly snapshotFailure?: {
     readonly error: string;

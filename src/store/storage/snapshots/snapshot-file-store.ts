@@ -72,6 +72,7 @@ interface Incoming {
 
 export class SnapshotFileStore implements SnapshotStore {
   onHistoryLost: (error: Error) => void = () => {};
+  onLoadProgress: () => void = () => {};
   beforePublish: SnapshotStore['beforePublish'] = (_, done) => done(null);
   readonly #disk: Disk;
   readonly #dir: string;
@@ -279,7 +280,7 @@ export class SnapshotFileStore implements SnapshotStore {
     state.finish((syncError) => {
       if (syncError !== null) return failed(syncError);
       const load = { disk: this.#disk, path, clusterId: this.#clusterId, restores: true, sessionLimits: this.#sessionLimits };
-      readVerifiedSnapshotFile(load, onResult(failed, verified));
+      readVerifiedSnapshotFile({ ...load, onProgress: this.onLoadProgress }, onResult(failed, verified));
     });
   }
 
@@ -291,7 +292,8 @@ export class SnapshotFileStore implements SnapshotStore {
     }
     history.finish((error) => {
       if (error !== null) return history.discard(() => done({ historyError: error }));
-      loadHistory({ disk: this.#disk, path: history.path, clusterId: this.#clusterId }, machine, (outcome) => {
+      const load = { disk: this.#disk, path: history.path, clusterId: this.#clusterId, onProgress: this.onLoadProgress };
+      loadHistory(load, machine, (outcome) => {
         if (outcome.historyBytes === undefined) history.discard(() => done(outcome));
         else this.#publishHistory(INCOMING_HISTORY, snapshot, outcome.historyBytes, done);
       });

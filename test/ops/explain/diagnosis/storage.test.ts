@@ -52,3 +52,14 @@ it.each([TOO_NEW, TOO_NEW.slice(0, 230), damage('corrupt'), damage('suspect')])(
     }
   },
 );
+
+it('says what the clients of a stuck node suffer', () => {
+  const etcdApi = { url: 'http://n3', connections: 0, watches: 0, calls: {} };
+  const watches = expect.stringContaining('ends its watches');
+  expect(examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true }))).toMatchObject([
+    { kind: 'stuck', nodes: ['n3'], evidence: [watches] },
+  ]);
+  expect(examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true, etcdApi }))).toMatchObject([
+    { evidence: [watches, expect.stringContaining('refuses writes')] },
+  ]);
+});

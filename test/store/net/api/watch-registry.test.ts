@@ -46,6 +46,10 @@ class World {
     return this.leads;
   }
 
+  stuckError(): RpcError | null {
+    return null;
+  }
+
   servingError(): RpcError | null {
     return this.unfit;
   }

@@ -1,0 +1,32 @@
+/** Decides which calls a node sends to other nodes, because it is stuck, has halted or has diverged. */
+import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
+import type { NodeKvService } from '../api/service.ts';
+import { type EtcdError, notRunError, ownError } from './errors.ts';
+import { isSerializable } from './requests.ts';
+
+type Service = Pick<NodeKvService, 'servingError' | 'status' | 'stuckError'>;
+
+/** These show an operator what is wrong, or need neither the node's data nor its log. */
+const ADMIN_METHODS: ReadonlySet<MethodName> = new Set(['Status', 'Alarm', 'AuthStatus', 'Defragment', 'MoveLeader']);
+/** The leader answers these, and the node that forwards them need not apply anything. */
+const FORWARDED_READS: ReadonlySet<MethodName> = new Set(['LeaseKeepAlive', 'LeaseTimeToLive', 'LeaseLeases']);
+
+/** Why this node cannot serve a method at present; null if it can. */
+export function findUnavailable(service: Service, method: MethodName): EtcdError | null {
+  const cause = service.servingError() ?? (FORWARDED_READS.has(method) ? null : service.stuckError());
+  return cause === null || ADMIN_METHODS.has(method) ? null : ownError('unavailable', cause.message);
+}
+
+/** Throws if this node could not finish a call with one response. It must run before any part of the call does. */
+export function checkAvailable<M extends MethodName>(service: Service, method: M, request: RequestOf<M>): void {
+  const error = findUnavailable(service, method);
+  if (error === null || isAnsweredLocally(service, method, request)) return;
+  // Clients repeat a range whatever the text of its error, so that text can give the reason.
+  throw method === 'Range' ? error : notRunError();
+}
+
+function isAnsweredLocally(service: Service, method: MethodName, request: object): boolean {
+  if (method !== 'MemberList') return service.servingError() === null && isSerializable(method, request);
+  // Clients replace their endpoints with this list, so it must not be that of a replaced cluster.
+  return !(request as RequestOf<'MemberList'>).linearizable && service.status().halted?.recovery !== 'replaced-cluster';
+}
