@@ -12,7 +12,7 @@ import { UsageError } from '../../base/usage-error.ts';
 import { poll } from '../../base/wait.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import { dialNode } from '../../client/dial.ts';
-import { describeRules, formatRules, type KeyRule } from '../../store/net/access/key-rights.ts';
+import { describeRules, formatRulesForFile, type KeyRule } from '../../store/net/access/key-rights.ts';
 import { CLIENT_NAME } from '../../store/net/clients/client-name.ts';
 import type { AccessToken } from '../../store/net/handshake-authenticator.ts';
 import { parseFirstAccessToken } from '../../store/node/config/access-tokens.ts';
@@ -95,7 +95,7 @@ async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: s
     if ((await findTokens(cluster.dir, name, null)).length > 0)
       throw new ClusterError(`There is already a token "${name}". Choose another name, or remove that token first.`);
     const file = await loadTokenFile(cluster.dir, isLimited ? 'limited' : role);
-    const rest = isLimited ? `${createAccessToken().trim()} ${quoteWordIfNeeded(name)} ${formatRules(rules, ' ')}` : name;
+    const rest = isLimited ? `${createAccessToken().trim()} ${quoteWordIfNeeded(name)} ${formatRulesForFile(rules)}` : name;
     if (out !== null) await createPrivateFile(out, `${token}\n`);
     await saveTokenFile(file, `${file.text.replace(/[^\n]$/, '$&\n')}${token} ${rest}\n`).catch(async (error: unknown) => {
       if (out !== null) await rm(out);

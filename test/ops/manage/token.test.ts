@@ -2,6 +2,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { parseLimitedTokens } from '../../../src/store/node/config/access-tokens.ts';
+import { fingerprintTokens } from '../../../src/store/node/config/fingerprints.ts';
 import { loadNodeConfig } from '../../../src/store/node/config/load-config.ts';
 import { cli } from '../../cli/fake-io.ts';
 
@@ -47,6 +49,27 @@ it('says that an empty prefix means all keys, and how to sync before the first s
   expect(err).toContain('--offline');
   expect((await token('ls')).out).toContain('write all keys');
 });
+
+it('writes a line that grants no other keys wherever it is cut', async () => {
+  await token('add', 'billing', '--write', 'svc/billing/', '--read', 'config/');
+  const text = readFileSync(join(dir, 'limited.token'), 'utf8');
+  const granted = [...text].flatMap((_, length) => {
+    try {
+      return parseLimitedTokens(text.slice(0, length)).flatMap(({ limits }) => limits?.rules ?? []);
+    } catch {
+      return [];
+    }
+  });
+  expect([...new Set(granted.map(({ prefix }) => prefix))]).toEqual(['svc/billing/', 'config/']);
+});
+
+it.each(['write svc/billing/ read config/', 'write "svc/billing/" read "config/"'])(
+  'gives %s the fingerprint of 0.7.0',
+  (rules) => {
+    const tokens = parseLimitedTokens(`${'a'.repeat(43)} ${'b'.repeat(43)} billing ${rules}`);
+    expect(fingerprintTokens(tokens)).toMatchObject([{ fingerprint: '9618321378e4' }]);
+  },
+);
 
 it('revokes the tokens of a deleted file', async () => {
   await token('add', 'billing', '--read', 'a/');

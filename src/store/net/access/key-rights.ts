@@ -1,4 +1,4 @@
-import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { compareKeys, prefixRangeEnd } from '../../kv/key-order.ts';
 import { isInRange, type KeyRangeBounds } from '../../kv/range.ts';
 
@@ -17,10 +17,15 @@ export interface NamedRules {
 
 export const prefixRange = (prefix: string): KeyRangeBounds => ({ start: prefix, end: prefixRangeEnd(prefix) });
 
-export const formatRules = (rules: readonly KeyRule[], separator = ', '): string =>
-  rules.map(({ right, prefix }) => `${right} ${quoteWordIfNeeded(prefix)}`).join(separator);
+/** A token's fingerprint is derived from this text, so all releases must agree on it. */
+export const formatRules = (rules: readonly KeyRule[]): string =>
+  rules.map(({ right, prefix }) => `${right} ${quoteWordIfNeeded(prefix)}`).join(', ');
 
-/** For messages. `formatRules` gives the syntax of the file. */
+/** Without its quotes, a prefix that is cut short would grant more keys. */
+export const formatRulesForFile = (rules: readonly KeyRule[]): string =>
+  rules.map(({ right, prefix }) => `${right} ${quoteConsoleShellWord(prefix)}`).join(' ');
+
+/** For messages. */
 export const describeRules = (rules: readonly KeyRule[]): string =>
   rules.map((rule) => (rule.prefix === '' ? `${rule.right} all keys` : formatRules([rule]))).join(', ');
 
