@@ -1,10 +1,13 @@
-/** Reads backups, and the snapshots of nodes, from files, pipes and standard input. */
+/** Reads backups, and the snapshots and data folders of nodes, from files, pipes and standard input. */
 import { createReadStream } from 'node:fs';
-import { errorMessageOf } from '../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BackupDescription, BackupLoader, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
+import { encodeDataFolder, isDataFolder } from './data-folder.ts';
+
+const PART_BYTES = 256 * 1_024;
 
 type Forward = (bytes: Buffer) => Promise<void>;
 
@@ -18,6 +21,12 @@ export function loadBackupFile(path: string, input: NodeJS.ReadableStream): Prom
   return readBackupFile(path, input, new BackupLoader());
 }
 
+async function* readParts(path: string): AsyncGenerator<Buffer> {
+  if (!isDataFolder(path)) return yield* createReadStream(path, { highWaterMark: PART_BYTES });
+  for await (const bytes of encodeDataFolder(path))
+    for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
+}
+
 /** Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is damaged. */
 async function readBackupFile<T>(
   path: string,
@@ -25,7 +34,7 @@ async function readBackupFile<T>(
   reader: { push(bytes: Buffer): void; end(): T },
   forward?: Forward,
 ): Promise<T> {
-  const stream = path === '-' ? input : createReadStream(path, { highWaterMark: 256 * 1_024 });
+  const stream = path === '-' ? input : readParts(path);
   let readBytes = 0;
   try {
     for await (const portion of stream) {
@@ -36,7 +45,7 @@ async function readBackupFile<T>(
     }
     return reader.end();
   } catch (error) {
-    if (error instanceof UsageError || error instanceof RpcError) throw error;
+    if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError) throw error;
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
     const position = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
     const detail = errorMessageOf(error);

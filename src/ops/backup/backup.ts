@@ -90,7 +90,10 @@ function findSource(driver: ClusterDriver, name: string): NodeId {
     });
   const ids = driver.status().nodes.map(({ id }) => id);
   const found = ids.find((id) => id === name);
-  if (found === undefined) throw new UsageError(`there is no node ${name}`, { next: `name one of ${ids.join(', ')}` });
+  if (found === undefined)
+    throw new UsageError(`there is no node ${name}`, {
+      next: `name one of ${ids.join(', ')}, or give the address of a former member with --url`,
+    });
   return found;
 }
 

@@ -15,12 +15,19 @@ import { isPath } from '../cluster/files/home.ts';
 import type { ClusterAccess } from '../cluster/files/node-folder.ts';
 import { readFolderAccess, readUrlAccess } from '../cluster/open-driver.ts';
 import type { LivePlan } from '../cluster/recovery/live-plan.ts';
-import { countLaterChanges, type LiveRestore, type LiveResult, recoverLive } from '../cluster/recovery/live-recovery.ts';
+import {
+  countLaterChanges,
+  type LiveRestore,
+  type LiveResult,
+  type LiveStage,
+  recoverLive,
+} from '../cluster/recovery/live-recovery.ts';
 import { MemberCalls } from '../cluster/recovery/member-calls.ts';
 import { idsOf, losesNothing, mayHaveKeys } from '../cluster/recovery/plan.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { confirmLoss } from '../terminal/ask.ts';
 import { isEtcdUrl } from '../terminal/etcd-target.ts';
+import { explainOnInterrupt } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
@@ -28,14 +35,25 @@ import { StatusLine } from '../terminal/status-line.ts';
 import { assertClusterNotReadOnly } from '../terminal/write-access.ts';
 import { staleNotes } from './backup.ts';
 import { verifyBackupFile } from './backup-file.ts';
-import { describeChoice, describeDisk, describeRecovered, describeRestored, quotaNotes, restoredJson } from './wording.ts';
+import { isDataFolder } from './data-folder.ts';
+import {
+  describeChoice,
+  describeDisk,
+  describeEffect,
+  describeRecovered,
+  describeRestored,
+  quotaNotes,
+  restoredJson,
+} from './wording.ts';
 
 type Invocation = CliCommandInvocation<'recover'> | CliCommandInvocation<'restore'>;
 
 /** Throws a UsageError for a flag that belongs to the other form of the command. */
 export function isLive({ flags }: Invocation): boolean {
-  const { destroyed, empty, live, replace, ...others } = { empty: false, replace: false, ...flags };
+  const { again, destroyed, empty, live, replace, ...others } = { again: false, empty: false, replace: false, ...flags };
   if (!live && replace) throw new UsageError('--replace needs --live', { next: 'to replace a stopped local cluster, use --yes' });
+  if (again && !replace)
+    throw new UsageError('--again needs --live and --replace, because it discards the changes since the last restore');
   if (!live && empty) throw new UsageError('--empty needs --live');
   if (empty && destroyed.length > 0)
     throw new UsageError('--empty needs an answer from every member', { next: 'leave out --destroyed' });
@@ -88,7 +106,7 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
   if (count !== undefined) throw new UsageError('--live keeps the members of the deployment', { next: `leave out "${count}"` });
   let backup: BackupDescription | undefined;
   const readBackup: LiveRestore['readBackup'] = async (send) => {
-    const total = path === '-' ? null : ((await stat(path).catch(() => null))?.size ?? null);
+    const total = path === '-' || isDataFolder(path) ? null : ((await stat(path).catch(() => null))?.size ?? null);
     const bar = new ProgressBar(io.err, globals.quiet);
     let done = 0;
     backup = await verifyBackupFile(path, io.input, async (bytes) => {
@@ -101,21 +119,30 @@ export async function restoreOverNetwork(invocation: CliCommandInvocation<'resto
   const describeSource = (plan: LivePlan): readonly string[] =>
     backup === undefined ? [] : [...describeBackup(backup, plan), ...describeReplaced(plan)];
   const mode = flags.replace ? 'replace' : 'restore';
-  const result = await run(invocation, describeSource, { readBackup, mode, advice: adviseOnKeys(invocation, path) });
+  const result = await run(invocation, describeSource, {
+    readBackup,
+    mode,
+    again: flags.again,
+    advice: adviseOnKeys(invocation, path),
+  });
   if (result === null || backup === undefined) return 1;
   const { members, plan, successor } = result;
   const [summary, ...details] = describeRestored(backup, successor.origin, members[0]?.clusterName ?? '');
+  const undo = formatLine('argv', 'restore', ['FOLDER'], { live: true, replace: true, ...globals.clusterFlags });
   const laterChanges = Math.max(0, ...members.map(countLaterChanges));
   const lines = [
     plan === null ? `already ${summary}` : `${summary}`,
     ...details,
     ...(plan === null ? [`  kept:      ${formatCountWithNoun(laterChanges, 'later change')}`] : []),
     ...describeResult(result, globals),
-    ...(plan === null && laterChanges > 0
-      ? ['  to load it again, stop the programs that write, delete all keys, and repeat this command']
-      : []),
+    ...(plan?.members.some(mayHaveKeys) ? [`  to undo it, copy that old data to FOLDER on this machine, and run: ${undo}`] : []),
     ...quotaNotes(backup, quotaOf(members)),
   ];
+  if (plan === null) {
+    const again = commandLine(invocation, 'restore', [path], { replace: true, again: true });
+    const warning = `warning: this backup was restored before, so nothing was changed. To load it again, which discards any later changes, run: ${again}`;
+    io.err.write(`${escapeForTerminal(warning)}\n`);
+  }
   const repeat = plan === null && { alreadyRestored: true, laterChanges };
   await printLinesOrJson(io, globals, lines, { ...restoredJson(backup, successor.origin), ...toJson(result), ...repeat });
   return 0;
@@ -147,18 +174,23 @@ async function run(
   restore?: LiveRestore,
 ): Promise<LiveResult | null> {
   const { flags, globals, io } = invocation;
+  const progress = new StatusLine(io.err, globals.quiet);
+  let stage: LiveStage | null = null;
+  using _ = explainOnInterrupt(() => {
+    progress.end();
+    io.err.write(`\n${describeInterruption(invocation, stage).map(escapeForTerminal).join('\n')}\n`);
+  });
   using calls = new MemberCalls(await readAccess(invocation), realClock);
   const survey = await calls.survey();
   const name = survey.states[0]?.clusterName ?? '';
   assertClusterNotReadOnly(io.env, name);
   const confirm = (plan: LivePlan): Promise<boolean> => {
-    const lines = [...describeMembers(plan), ...describeSource(plan)];
+    const lines = [...describeMembers(plan), ...describeSource(plan), ...describeEffect(plan)];
     if (!globals.json) for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
     const without = plan.silent.size === 0 ? '' : `, without ${list([...plan.silent.keys()])}`;
     const question = `${list(idsOf(plan.members))} will leave the old cluster for a new one${without}`;
     return confirmLoss(invocation, globals.json ? [...lines, question].join(' ') : question, name);
   };
-  const progress = new StatusLine(io.err, globals.quiet);
   const options = {
     calls,
     clock: realClock,
@@ -166,8 +198,26 @@ async function run(
     destroyed: flags.destroyed.flatMap((names) => names.split(',')),
     confirm,
     onProgress: (text: string) => progress.show(text),
+    onStage: (next: LiveStage) => {
+      stage = next;
+    },
   };
   return await recoverLive({ ...options, ...(restore && { restore }) }, survey).finally(() => progress.end());
+}
+
+function describeInterruption(invocation: Invocation, stage: LiveStage | null): readonly string[] {
+  const { args, flags } = invocation;
+  // Once the new cluster has begun, --again would discard its first writes.
+  const line =
+    'replace' in flags
+      ? commandLine(invocation, 'restore', args, { replace: flags.replace, again: flags.again && stage !== 'founding' })
+      : commandLine(invocation, 'recover', [], { empty: flags.empty });
+  if (stage === null) return ['Interrupted. This run has changed nothing on the nodes.', `To try again, run: ${line}`];
+  const state =
+    stage === 'leaving'
+      ? 'Some members may have left the old cluster. They keep their data, but do not serve.'
+      : 'The members have left the old cluster. If the new one has begun, they join it by themselves; otherwise they do not serve.';
+  return [`Interrupted. ${state}`, `To finish, run: ${line}`];
 }
 
 function readAccess({ globals }: Invocation): Promise<ClusterAccess> {

@@ -1,5 +1,6 @@
 /** `recover`: restores a cluster that has lost a majority of its disks from the remaining ones. */
 
+import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { assertStoreFiles } from '../cluster/launch/engine.ts';
@@ -12,15 +13,23 @@ import {
 import type { FolderPlan } from '../cluster/recovery/survivors.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import { confirmLoss } from '../terminal/ask.ts';
+import { explainOnInterrupt } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { isLive, recoverOverNetwork } from './live.ts';
-import { describeChoice, describeDisk, describeRecovered } from './wording.ts';
+import { describeChoice, describeDisk, describeEffect, describeRecovered } from './wording.ts';
 
 export async function runRecoverCommand(invocation: CliCommandInvocation<'recover'>): Promise<number> {
   if (isLive(invocation)) return recoverOverNetwork(invocation);
-  const folder = invocation.args[0];
-  if (folder !== undefined) return recoverOne(invocation, folder);
+  const { args, globals, io } = invocation;
+  using _ = explainOnInterrupt(() => {
+    const line = escapeForTerminal(formatLine('argv', 'recover', args, { ...globals.clusterFlags, yes: globals.yes }));
+    io.err.write(`\nInterrupted. The nodes keep their old data. To finish the recovery before you start them, run: ${line}\n`);
+  });
+  return await (args[0] === undefined ? recoverAll(invocation) : recoverOne(invocation, args[0]));
+}
+
+async function recoverAll(invocation: CliCommandInvocation): Promise<number> {
   const { dir, file } = await findCluster(clusterSelectionFromOptions(invocation.globals));
   assertStoreFiles('recover', file);
   const result = await recoverCluster(dir, file, (plan) => isConfirmed(invocation, plan, file.name));
@@ -39,7 +48,7 @@ async function recoverOne(invocation: CliCommandInvocation, path: string): Promi
 
 function isConfirmed(invocation: CliCommandInvocation, plan: FolderPlan, name: string): Promise<boolean> {
   const { io, globals } = invocation;
-  const lines = [...plan.nodes.map(describeDisk), ...describeChoice(plan)];
+  const lines = [...plan.nodes.map(describeDisk), ...describeChoice(plan), ...describeEffect(plan)];
   if (!globals.json) for (const line of lines) io.err.write(`${line}\n`);
   return confirmLoss(
     invocation,

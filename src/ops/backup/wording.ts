@@ -45,6 +45,22 @@ export function describeChoice(plan: RecoveryPlan): readonly string[] {
   ];
 }
 
+const LOCK_WARNING = [
+  'A lock can get two holders: the new cluster may lack the claim of a running holder, and may never tell that holder.',
+  'Fencing tokens still rise. Stop the programs that hold locks or lead elections first.',
+];
+
+/** Says what running programs will meet. */
+export function describeEffect(plan: RecoveryPlan): readonly string[] {
+  const { best } = plan;
+  // Older nodes do not count their leases, and a lost disk may have had some.
+  const isKnown = best !== null && losesNothing(plan) && (best.leader !== null || !best.hasUnappliedWrites);
+  return [
+    "Running programs must open a new client. Those on etcd's API continue, but their watches end as compacted.",
+    ...(isKnown && best.leases === 0 ? [] : LOCK_WARNING),
+  ];
+}
+
 export const describeRecovered = ({ from, keys, revision }: Pick<RecoveryResult, 'from' | 'keys' | 'revision'>): string =>
   `recovered ${formatCountWithNoun(keys, 'key')} from ${from}; the revision is ${revision}`;
 

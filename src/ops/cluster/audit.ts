@@ -1,15 +1,18 @@
 /** Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and what the operator's folder expects. */
 import type { NodeId } from '../../base/brand.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { AdminRpcMethodResults } from '../../client/admin-results.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { CredentialFingerprint } from '../../store/net/api/service.ts';
+import { isLoopbackHost } from '../../store/net/ws-limits.ts';
 import { resolveNames } from '../../store/node/check/address.ts';
 import { checkNextStart } from '../../store/node/check/start-check.ts';
 import { fingerprintAuthorities, fingerprintTokens } from '../../store/node/config/fingerprints.ts';
 import { readRuns } from '../../store/node/health/run-history.ts';
 import type { NodeCheck } from '../../store/replica/status.ts';
-import type { ClusterAudit, ClusterStatus, OwnNode } from './driver.ts';
+import { describeTcpReachability, parseUrlHostAndPort } from './connection-steps.ts';
+import type { BlockedPort, ClusterAudit, ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
 import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
@@ -31,6 +34,7 @@ export async function auditCluster(
   const errors = new Map<NodeId, RpcError['kind']>();
   const checks = new Map<NodeId, NodeCheck>();
   const resolving = cluster.dir === null ? resolveNames(cluster.nodes.map(({ url }) => url)) : undefined;
+  const dialling = Promise.all(answering.map((node) => dialEtcdPort(node, timeoutMs / 2)));
   await Promise.all(
     answering.map(async ({ id }) => {
       const response = await ask(admin, id, 'node.credentials', timeoutMs);
@@ -53,13 +57,28 @@ export async function auditCluster(
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
     if (missing !== null) checks.set(id, { ...check, problems: [missing] });
   }
-  const found = { checks, credentials, errors, names: await resolving };
+  const found = { checks, credentials, errors, names: await resolving, blockedEtcdPorts: (await dialling).flat() };
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
   const statuses = answering.flatMap(({ status }) => status ?? []);
   const { adopted, hostNames: wanted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
   const folder = { adopted, settings, hostNames: wanted, credentials: await readFolderCredentials(dir) };
   return { ...found, hostNames, folder };
+}
+
+/** Behind a forwarded port, no address of a node works from here, which says nothing about its clients. */
+async function dialEtcdPort(
+  { id, route, status, url: ownUrl }: ObservedNode,
+  timeoutMs: number,
+): Promise<readonly BlockedPort[]> {
+  const url = status?.etcdApi?.url;
+  if (url === undefined || route !== undefined || !URL.canParse(url)) return [];
+  const isOnLoopback = (to: string): boolean => isLoopbackHost(parseUrlHostAndPort(to, 0).host);
+  if (isOnLoopback(ownUrl) && !isOnLoopback(url)) return [];
+  const findProblem = (to: string): Promise<string | null> =>
+    describeTcpReachability(parseUrlHostAndPort(to, timeoutMs)).then(() => null, errorMessageOf);
+  const [reason, own] = await Promise.all([findProblem(url), findProblem(ownUrl)]);
+  return reason === null || own !== null ? [] : [{ id, url, reason }];
 }
 
 /** A node that does not answer cannot check itself, but its files are on this machine. */

@@ -129,6 +129,8 @@ export interface ClusterAudit {
   readonly names?: readonly ResolvedName[] | undefined;
   /** The nodes at the given URLs that have halted because their cluster was replaced. They need not be members. */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
+  /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
+  readonly blockedEtcdPorts?: readonly BlockedPort[];
   /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
@@ -136,6 +138,12 @@ export interface ClusterAudit {
     readonly credentials: readonly CredentialFingerprint[];
     readonly hostNames?: ReadonlyMap<string, readonly string[]>;
   };
+}
+
+export interface BlockedPort {
+  readonly id: NodeId;
+  readonly url: string;
+  readonly reason: string;
 }
 
 export interface ReplacedNode {

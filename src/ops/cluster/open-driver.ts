@@ -217,7 +217,29 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
     watch: options.watch ?? true,
     ownsNodes: false,
   });
-  return driver;
+  const oldUrl = await findOldMachine(driver, access, options);
+  if (oldUrl === undefined) return driver;
+  await driver.close();
+  const { operatorDir: _, readsNode: _node, ...rest } = options;
+  return connect({ ...access, urls: [oldUrl] }, rest);
+}
+
+/** The address of the node to read, if it is a former member whose handshakes the members refuse. */
+async function findOldMachine(
+  driver: NativeDriver,
+  { ca, urls }: ClusterAccess,
+  { readsNode, timeoutMs = ATTACH_MS }: ConnectByUrlsOptions,
+): Promise<string | undefined> {
+  if (readsNode === undefined || driver.status().nodes.some(({ id }) => id === readsNode)) return undefined;
+  const audit = await driver
+    .refresh(timeoutMs)
+    .then(() => driver.audit(timeoutMs))
+    .catch(() => null);
+  const machines = [...(audit?.checks?.values() ?? [])].flatMap(({ oldMachines = [] }) => oldMachines);
+  const hostOf = (url: string): string => `${URL.parse(url)?.protocol}${URL.parse(url)?.hostname}`;
+  // The tokens go only to a host that the user has named, or that has a certificate of the cluster.
+  const isTrusted = (url: string): boolean => (ca !== null && url.startsWith('wss:')) || urls.map(hostOf).includes(hostOf(url));
+  return machines.find(({ id, url }) => id === readsNode && isTrusted(url))?.url;
 }
 
 /** The folder must not learn the life of a cluster that was replaced. */

@@ -52,6 +52,8 @@ const FINDING_KINDS = [
   'fragmented',
   'clock',
   'old-disk',
+  'old-machine',
+  'etcd-port',
   'etcd-client',
   'settings',
   'versions',

@@ -14,11 +14,13 @@ import { findClientLimits } from './diagnosis/client-limits.ts';
 import { findCredentialProblems } from './diagnosis/credentials.ts';
 import { findDrift } from './diagnosis/drift.ts';
 import { findEmptyMembers } from './diagnosis/empty-members.ts';
+import { findBlockedEtcdPorts } from './diagnosis/etcd-ports.ts';
 import { findHalts } from './diagnosis/halts.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
 import { findMachineProblems } from './diagnosis/machines.ts';
 import { addAddresses, findLostNames } from './diagnosis/names.ts';
 import { addStartProblems } from './diagnosis/next-start.ts';
+import { findOldMachines } from './diagnosis/old-machines.ts';
 import { findOverloads } from './diagnosis/overloads.ts';
 import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
@@ -80,6 +82,8 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findStorageProblems(status),
     ...findClientLimits(status),
     ...findOverloads(status),
+    ...findOldMachines(status, audit),
+    ...findBlockedEtcdPorts(audit),
     ...findClientFaults(status),
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),

@@ -27,3 +27,14 @@ export function installInterruptHandler(): InterruptHandler {
   };
   return { signal: controller.signal, interrupted, done };
 }
+
+/** For work that cannot be cancelled halfway: a signal still ends the process at once, but `explain` runs first. */
+export function explainOnInterrupt(explain: () => void): Disposable {
+  const { done, interrupted } = installInterruptHandler();
+  void interrupted.then((signal) => {
+    done();
+    explain();
+    process.kill(process.pid, signal);
+  });
+  return { [Symbol.dispose]: done };
+}

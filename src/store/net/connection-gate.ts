@@ -15,7 +15,6 @@ import {
   PEER_HANDSHAKE_HEADERS,
   type PeerRoute,
   REFUSAL_KIND_HEADER,
-  SUCCESSOR_HEADER,
 } from './handshake-authenticator.ts';
 import { DISK_HEADERS } from './peers/disk-messages.ts';
 import { encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
@@ -33,8 +32,8 @@ export interface ConnectionGateOptions extends HandshakeAuthConfig {
   readonly log: NetworkLogger;
   /** Called for each peer with the voter list that it has sent, before its connection is accepted or refused. */
   readonly onPeerMembers?: (peer: NodeId, list: VoterList | null) => void;
-  /** Called with the SUCCESSOR_HEADER of a peer with another cluster id. Returns the headers of its refusal. */
-  readonly onOtherCluster?: (successor: unknown) => Headers;
+  /** Called with the headers of a peer with another cluster id. Returns the headers of its refusal. */
+  readonly onOtherCluster?: (headers: HandshakeRequest['headers']) => Headers;
   /** Judges the disk of an authenticated member. Returns null to admit it. */
   readonly judgeDisk?: (peer: NodeId, route: PeerRoute) => PeerRefusal | null;
   /** Whether the node is halted because a restore or a recovery has replaced its cluster. */
@@ -96,7 +95,7 @@ export class ConnectionGate {
     if (verdict.reported !== undefined) this.#options.onPeerMembers?.(verdict.reported.peer, verdict.reported.list);
     if (!verdict.ok) {
       if (!verdict.isTokenCheck) this.#noteRefusal(request, verdict);
-      const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers[SUCCESSOR_HEADER]);
+      const ownCluster = verdict.isOtherCluster && this.#options.onOtherCluster?.(request.headers);
       return {
         ok: false,
         status: verdict.status,

@@ -151,6 +151,7 @@ export class ClientSide {
       createPublicRpcHandlers({
         ...this.#api,
         clock: host.clock,
+        oldMachines: () => this.#peerSide.oldMachines.list(),
         check: () => this.#context.hooks.check?.([...this.#peerSide.replica.members.addresses.values()]),
         noteFailedStart: (peer, error) => {
           if (this.#peerSide.replica.members.addresses.has(peer)) this.#context.health?.links.noteFailedStart(peer, error);

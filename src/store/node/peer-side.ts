@@ -4,7 +4,7 @@ import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { FaultyTransport } from '../fault/faulty-transport.ts';
 import { historyLimitsFor } from '../kv/history.ts';
-import type { AuthenticatedCaller } from '../net/handshake-authenticator.ts';
+import { type AuthenticatedCaller, SUCCESSOR_HEADER } from '../net/handshake-authenticator.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
 import type { FrameSocket } from '../net/socket.ts';
@@ -31,6 +31,7 @@ import { PeerMembership } from './peers/peer-membership.ts';
 import { createRaftTransport } from './peers/raft-transport.ts';
 import { createGrowthGuard } from './process/capacity.ts';
 import { NodeRecovery } from './recovery/node-recovery.ts';
+import { OldMachines } from './recovery/old-machines.ts';
 import { ReplicaReporter } from './report/replica-reporter.ts';
 
 /** The length of the random number that identifies one start of the node. */
@@ -63,6 +64,7 @@ export class PeerSide {
   readonly replica: Replica;
   readonly guard: DiskGuard;
   readonly recovery: NodeRecovery;
+  readonly oldMachines: OldMachines;
   readonly peers: PeerTransport;
   readonly faultyTransport: FaultyTransport;
   readonly membership: PeerMembership;
@@ -100,6 +102,7 @@ export class PeerSide {
     this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.replica });
     this.membership = new PeerMembership(host, loaded, this.peers, log);
     this.growth = createGrowthGuard(config, memory, log, clock);
+    this.oldMachines = new OldMachines(context.host.clock);
     this.recovery = new NodeRecovery({
       host,
       loaded,
@@ -125,8 +128,9 @@ export class PeerSide {
       memberList: () => this.replica.peers.memberList,
       decidesAlone: () => this.replica.peers.view.decidesAlone,
       onPeerMembers: (peer, list) => this.replica.peers.onMembers(peer, list),
-      onOtherCluster: (successor) => {
-        this.recovery.onSuccessor(successor);
+      onOtherCluster: (headers) => {
+        this.oldMachines.noteRefused(headers);
+        this.recovery.onSuccessor(headers[SUCCESSOR_HEADER]);
         return this.recovery.headers();
       },
       isReplaced: () => this.replica.halted?.recovery === 'replaced-cluster',

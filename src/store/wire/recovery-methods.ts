@@ -54,6 +54,7 @@ const stateSchema = lazyValue(() =>
     terms: z.array(entryIdSchema()).readonly().describe('The first entry of each recent term in the log.'),
     lineage: lineageSchema().describe('For each recent term with committed entries: the term, two indexes and a checksum.'),
     keys: count,
+    leases: count.optional(),
     revision: count,
     hasUnappliedWrites: z.boolean(),
     quotaBytes: count.nullable(),

@@ -105,6 +105,10 @@ export const nodeCheckSchema = lazyValue(() =>
     problems: z.array(startProblem()),
     names: z.array(resolvedName()).describe("The members' host names, as the node's machine resolves them."),
     errors: z.array(loggedError()).describe('The last warnings, errors and refused handshakes of its log, oldest first.'),
+    oldMachines: z
+      .array(z.object({ id: nodeIdSchema, url: shortTextSchema }))
+      .optional()
+      .describe('The halted nodes of another cluster whose handshakes it has refused in the last ten seconds.'),
   }),
 );
 

@@ -99,7 +99,7 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   await put('n1', 'later');
   for (const flags of [[], ['--replace']])
     expect((await live('restore', file, '--yes', ...flags)).out).toMatch(/^already restored 1 key.*kept: +1 later change\n/s);
-  expect((await live('restore', file, '--yes', '--replace')).out).toContain('to load it again, stop the programs that write');
+  expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(/nothing was changed.*--again/);
   await has('n1', 'later');
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
@@ -116,6 +116,59 @@ it('replaces a store that has keys only with --replace, and keeps its data', asy
   expect(await call('n1', 'kv.range')).toMatchObject({ kvs: [{ key: 'saved' }], revision });
   expect(revision).toBeGreaterThan(7);
   expect(replayLog(await readStoppedNodeData(members[0].keptIn)).get('old')).not.toBeNull();
+});
+
+/** Runs the line that `text` advises. */
+const follow = (text: string, ...more: string[]) => cli([...(/run: raftkv-tui (.*)/.exec(text)?.[1] ?? '').split(' '), ...more]);
+
+it('loads a backup again, and undoes that, by the lines that it advises', async () => {
+  await create(['n1']);
+  const file = writeBackup('saved', 'second', 'third');
+  await live('restore', file, '--yes');
+  const { lease } = (await call('n1', 'lease.grant', { ttlMs: 600_000 })) as { lease: number };
+  await call('n1', 'kv.put', { key: 'later', value: 'v', lease });
+  expect((await live('restore', file, '--again', '--yes')).exit).toBe(2);
+  const { out } = await follow((await live('restore', file, '--yes')).err);
+  expect(await call('n1', 'kv.get', { key: 'later' })).toMatchObject({ kv: null });
+
+  const kept = /old data: +(\S+)/.exec(out)?.[1] ?? '';
+  expect((await follow(out.replaceAll('FOLDER', data('n1')), '--yes')).err).toContain('A node is running');
+  expect((await follow(out.replaceAll('FOLDER', kept), '--yes')).out).toMatch(/^restored 4 keys/);
+  expect(await call('n1', 'kv.get', { key: 'later' })).toMatchObject({ kv: { value: 'v', lease } });
+  expect(await call('n1', 'lease.timeToLive', { lease })).toMatchObject({ ttlMs: 600_000 });
+  rmSync(join(kept, 'snap'), { recursive: true });
+  expect((await follow(out.replaceAll('FOLDER', kept), '--yes')).err).toContain('cannot be restored');
+});
+
+it('says before the question what programs will meet, and warns of locks if there are leases', async () => {
+  await create(['n1']);
+  const preview = async () => (await live('restore', writeBackup('saved'), '--replace')).err;
+  expect(await preview()).toMatch(/must open a new client[^\n]*\n[^\n]*will leave/);
+  await call('n1', 'lease.grant', { ttlMs: 600_000 });
+  expect(await preview()).toMatch(/two holders.*tokens still rise.*Stop the programs.*--yes/s);
+});
+
+it.each([
+  ['recovery.upload', 'changed nothing'],
+  ['recovery.leave', 'may have left'],
+  ['recovery.found', 'members have left'],
+])('names the state and a line that finishes the work after Ctrl-C at %s', async (method, state) => {
+  await create(['n1']);
+  await put('n1', 'old');
+  const [original, others] = [MemberCalls.prototype.call, process.listeners('SIGINT')];
+  const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(this: MemberCalls, ...args) {
+    if (args[1] !== method) return original.apply(this, args);
+    spy.mockRestore();
+    using kill = vi.spyOn(process, 'kill').mockReturnValue(true);
+    process.listeners('SIGINT').find((listener) => !others.includes(listener))?.('SIGINT');
+    await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
+    throw new Error('the process has ended');
+  });
+  onTestFinished(() => spy.mockRestore());
+  const { err } = await live('restore', writeBackup('saved'), '--replace', '--yes');
+  expect(err).toMatch(new RegExp(`${state}.*the process has ended`, 's'));
+  expect((await follow(err)).exit).toBe(0);
+  await has('n1', 'saved');
 });
 
 describe('a write during a restore', () => {
@@ -184,6 +237,15 @@ it('passes over a machine that returns after a recovery, reports it, and saves t
   expect((await both('doctor')).out).toMatch(/n2 does not serve: its data are from before.*old cluster a{32}.*n1 is in the new/s);
   const rescue = join(root, 'rescue');
   expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(/includes .* that may never have been committed/);
+  expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
+
+  // Without its address, the old machine is known only from its handshakes.
+  const one = (...words: readonly string[]) =>
+    cli([...words, '--url', urlOf('n1'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
+  const finding = expect.stringMatching(/n2 is not a member, but runs at ws:.*refused by n1.*backup n2.backup --from n2/s);
+  await expect.poll(() => one('doctor')).toMatchObject({ exit: 0, out: finding });
+  rmSync(rescue);
+  await one('backup', rescue, '--from', 'n2');
   expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
 });
 

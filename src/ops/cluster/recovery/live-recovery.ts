@@ -25,6 +25,8 @@ export interface LiveRestore {
   readonly readBackup: (send: (bytes: Buffer) => Promise<unknown>) => Promise<string>;
   /** `restore` needs a store without keys, and `replace` does not. `empty` begins without a backup, so every member must answer. */
   readonly mode: 'restore' | 'replace' | 'empty';
+  /** Loads the backup even if the store has come from it. */
+  readonly again?: boolean;
   /** What the user can do if the store has keys: while it serves, and while it does not. */
   readonly advice: { readonly whileServing: string; readonly whileHalted: string };
 }
@@ -40,7 +42,11 @@ export interface LiveOptions {
   /** Asked before the first change. If it declines, the result is null. */
   readonly confirm: (plan: LivePlan) => Promise<boolean>;
   readonly onProgress: (text: string) => void;
+  readonly onStage?: (stage: LiveStage) => void;
 }
+
+/** While `leaving`, some members may still be in the old cluster. From `founding` on, none is. */
+export type LiveStage = 'leaving' | 'founding';
 
 export interface LiveResult {
   readonly successor: Successor;
@@ -135,7 +141,8 @@ async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: 
 }
 
 /** The best member, if the store has come from a backup, and loading that backup again would be a mistake. */
-function findRestored(plan: LivePlan, { mode }: LiveRestore): RecoveryState | null {
+function findRestored(plan: LivePlan, { again, mode }: LiveRestore): RecoveryState | null {
+  if (again === true) return null;
   const { best } = plan;
   // Members leave only for a command that was confirmed, and that must be able to finish.
   if (best?.successor?.backupHash === undefined || best.keys === 0 || awaitsNewCluster(plan) || mode === 'empty') return null;
@@ -175,6 +182,7 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
   const { attempt, calls, clock, destroyed, onProgress, restore } = options;
   const after = Math.max(...shown.members.map(originOf));
   const states: RecoveryState[] = [];
+  options.onStage?.('leaving');
   // All attempts go through the members in the same order, so the loser of a race stops at the first one.
   for (const state of shown.members) {
     onProgress(`${state.id} is leaving the old cluster`);
@@ -188,6 +196,7 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
   if (!isRestore && losesNothing(shown) && !losesNothing(plan)) throw new Obstacle('writes may be lost. Repeat the command.');
   const founder = isRestore ? receiver : chooseSurvivor(plan);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
+  options.onStage?.('founding');
   onProgress(`${founder.id} is writing the data of the new cluster`);
   const founding = calls.call(founder.id, 'recovery.found', {
     attempt,

@@ -14,7 +14,7 @@ export class Obstacle extends ClusterError {}
 
 type Identity = 'id' | 'configuredId' | 'successor' | 'life';
 type Log = 'last' | 'lastTime' | 'commitIndex' | 'terms' | 'lineage';
-type Contents = 'disk' | 'keys' | 'hasUnappliedWrites' | 'leader';
+type Contents = 'disk' | 'keys' | 'leases' | 'hasUnappliedWrites' | 'leader';
 
 export interface DiskFacts extends Pick<RecoveryState, Identity | Log | Contents> {
   readonly configuration: MembershipConfiguration;

@@ -88,7 +88,7 @@ async function readFolder(
 }
 
 /** What the node would report about its disk if it ran. */
-function readCondition({
+export function readCondition({
   dir,
   isWhole,
   last,
@@ -125,6 +125,7 @@ function describeLog(
     termAt: (index) => terms.findLast((first) => first.index <= index)?.term ?? null,
     entries: () => [],
   };
+  const { leases, size } = replayLog(found, commitIndex);
   return {
     last,
     lastTime,
@@ -132,7 +133,8 @@ function describeLog(
     terms,
     lineage: extend(stored, committed),
     checksumAt: lookUpFrom(offset.index + 1, checksums),
-    keys: replayLog(found, commitIndex).size,
+    keys: size,
+    leases: leases.size,
     hasUnappliedWrites,
   };
 }

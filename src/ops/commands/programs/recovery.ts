@@ -38,14 +38,17 @@ export const RECOVERY_PROGRAMS = [
     cluster: 'local',
     remoteFlag: 'live',
     params: [
-      param('<file>', 'a backup, or a snapshot from the data folder of a node; - reads standard input'),
+      param('<file>', 'a backup, the data folder of a stopped node, or a snapshot from it; - reads standard input'),
       param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
     ],
     group: 'backup and recovery',
     summary: 'Create a cluster from a backup, on this machine, as one folder per machine, or in a running deployment.',
     flags: {
       live: flag.switch('load the backup over the network into running nodes; needs the admin token'),
-      replace: flag.switch('with --live: replace a store that has keys; each node keeps its old data'),
+      replace: flag.switch(
+        'with --live: replace a store that has keys, unless it has come from this backup; each node keeps its old data',
+      ),
+      again: flag.switch('with --replace: load a backup that was restored before, and discard the later changes'),
       destroyed: DESTROYED_FLAG,
       node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),

@@ -57,6 +57,7 @@ export interface PublicHandlerOptions {
   readonly credentials?: () => readonly CredentialFingerprint[];
   /** Default: the node finds nothing. */
   readonly check?: () => Promise<NodeCheck> | undefined;
+  readonly oldMachines?: () => NodeCheck['oldMachines'];
   readonly noteFailedStart?: (peer: NodeId, error: string) => void;
   readonly hostNames?: readonly string[] | undefined;
   /** Default: the node reports none. */
@@ -108,7 +109,13 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
     'node.check': async () => {
       const { problems = [], names = [], errors = [] } = (await options.check?.()) ?? {};
-      return { problems: [...problems], names: names.map((name) => ({ ...name, ips: [...name.ips] })), errors: [...errors] };
+      const oldMachines = [...(options.oldMachines?.() ?? [])];
+      return {
+        problems: [...problems],
+        names: names.map((name) => ({ ...name, ips: [...name.ips] })),
+        errors: [...errors],
+        ...(oldMachines.length > 0 && { oldMachines }),
+      };
     },
     'node.noteFailedStart': ({ node, error }) => {
       options.noteFailedStart?.(node, error);

@@ -24,6 +24,7 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
     commitIndex: halted?.index ?? commitIndex,
     terms: extend([], whole).map(([spanTerm, first]) => ({ index: asLogIndex(first), term: asTerm(spanTerm) })),
     keys: replica.gauges.appliedCounts.keys,
+    leases: replica.gauges.appliedCounts.leases,
     revision: replica.gauges.appliedCounts.revision,
     hasUnappliedWrites: hasUnappliedWrites(replica),
     configuration: { voters, outgoing, learners, joining, removed },

@@ -411,6 +411,11 @@ export interface NodeCheck {
   readonly names: readonly ResolvedName[];
   /** The last warnings, errors and refused handshakes of its log, oldest first. */
   readonly errors: readonly LoggedError[];
+  /** The halted nodes of another cluster whose handshakes it has refused in the last ten seconds. */
+  readonly oldMachines?: readonly {
+    readonly id: NodeId;
+    readonly url: string;
+  }[] | undefined;
 }
 
 export interface StartProblem {

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { asLogIndex, asTerm, asWallClockTime, type Revision, type WallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { KeyValue } from '../../kv/commands.ts';
+import type { StoredKeyValue } from '../../kv/commands.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
 import { SnapshotRestorer } from '../../kv/snapshot.ts';
@@ -52,7 +52,7 @@ export class BackupEncoder {
   }
 
   /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
-  add(keys: readonly KeyValue[]): Buffer {
+  add(keys: readonly StoredKeyValue[]): Buffer {
     const frames: Buffer[] = [];
     for (const kv of keys) {
       const packed = packKeyValue(kv);

@@ -1,0 +1,33 @@
+/** Reads the data folder of a stopped node as a backup. That undoes a restore, which keeps the former data in such a folder. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { asWallClockTime } from '../../base/brand.ts';
+import { ClusterError } from '../../base/cluster-error.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { smallestKeyAfter } from '../../store/kv/key-order.ts';
+import { rangeQueryOf } from '../../store/kv/range.ts';
+import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
+import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
+import { readCondition, replayLog } from '../cluster/recovery/survivors.ts';
+
+export const isDataFolder = (path: string): boolean => existsSync(join(path, 'wal'));
+
+/** Like a recovery, it includes the end of the log, which may never have been committed. */
+export async function* encodeDataFolder(path: string): AsyncGenerator<Buffer> {
+  const found = await readStoppedNodeData(path);
+  const { disk, problem } = readCondition(found);
+  if (disk !== 'whole')
+    throw new ClusterError(`${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`);
+  let time: number = found.snapshot?.snapshot.time ?? 0;
+  for (const entry of found.entries) time = entry.time;
+  const machine = replayLog(found);
+  const encoder = new BackupEncoder(machine.revision, asWallClockTime(time));
+  yield encoder.begin(undefined, true);
+  for (let start: string | null = ''; start !== null; ) {
+    const { kvs, more } = machine.range(rangeQueryOf({ start }));
+    yield encoder.add(kvs);
+    start = more ? smallestKeyAfter(kvs.at(-1)?.key ?? '') : null;
+  }
+  const ttlMsOf = (id: number): number => Math.min(machine.leases.get(id)?.ttlMs ?? 0, LIMITS.maxLeaseTtlMs);
+  yield encoder.end(new Map([...machine.leases.keys()].map((id) => [id, ttlMsOf(id)]))).bytes;
+}
