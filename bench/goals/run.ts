@@ -6,6 +6,7 @@
  *   them as transactions of the size of a batch, as many at a time.
  * - transactions: the same, but this build imports with --transactions.
  * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to 1,000 keys on 16 connections.
+ * - settled: the same after 60,000 puts of 256 bytes on 256 connections, and again after 20 idle seconds.
  * The other two parts need OTHER_CLONE:
  * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
  * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
@@ -15,6 +16,7 @@
 import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../src/base/limits.ts';
 import { MAX_TRANSACTIONS_IN_FLIGHT } from '../../src/ops/transfer/importer.ts';
 import { argumentsOf } from '../arguments.ts';
@@ -44,11 +46,14 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   import: () => compareImports([], IMPORT_IN_FLIGHT / LIMITS.batchWrites),
   transactions: () => compareImports(['--transactions'], MAX_TRANSACTIONS_IN_FLIGHT),
   memory: compareMemory,
+  settled: compareSettledMemory,
   ...(hasOther && { put: comparePuts, restart: compareRestarts }),
 };
 const PUT_ROUNDS = 12;
 const PUT_SECONDS = 0.4;
-const SMALL_PUTS = { count: 9_000, keys: 1_000, clients: 16 };
+const SMALL_PUTS = { count: 9_000, keys: 1_000, clients: 16, valueAt: (at: number): string => `${at}` };
+const FULL_LOAD = { count: 60_000, keys: 1_000, clients: 256, valueAt };
+const IDLE_SECONDS = 20;
 /** The default of `import --in-flight`. */
 const IMPORT_IN_FLIGHT = 256;
 const FILLERS = 4;
@@ -60,7 +65,7 @@ const parts = values.only?.split(',') ?? Object.keys(PARTS);
 const isUsageRight = positionals.length <= 1 && parts.every((part) => Object.hasOwn(PARTS, part));
 const problem = isUsageRight
   ? etcdMissing()
-  : 'The parts are import, transactions and memory. With the folder of one other build, there are also put and restart. See --help.';
+  : 'The parts are import, transactions, memory and settled. With the folder of one other build, there are also put and restart. See --help.';
 if (problem !== null) {
   console.error(problem);
   process.exit(2);
@@ -91,7 +96,20 @@ async function compareImports(ownFlags: readonly string[], maxInFlight: number):
 }
 
 async function compareMemory(): Promise<void> {
-  printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, await measureNewClusters(measureMemory));
+  const figures = await measureNewClusters((store) => measureMemory(store, SMALL_PUTS));
+  printRow(`the leader after ${formatFigure(SMALL_PUTS.count)} small puts, MiB`, figures);
+}
+
+async function compareSettledMemory(): Promise<void> {
+  const loaded = noFigures();
+  const settled = await measureNewClusters(async (store, side) => {
+    loaded[side].push(await measureMemory(store, FULL_LOAD));
+    const { leader } = await store.servers();
+    await sleep(1_000 * IDLE_SECONDS);
+    return residentMiB(leader);
+  });
+  printRow(`the leader after ${formatFigure(FULL_LOAD.count)} puts of ${FULL_LOAD.clients} clients, MiB`, loaded);
+  printRow(`the same after ${IDLE_SECONDS} idle seconds, MiB`, settled);
 }
 
 async function measureNewClusters(
@@ -107,11 +125,11 @@ async function measureNewClusters(
 }
 
 /** Each client has a connection of its own. The puts of one would travel as batches, which leave far less garbage. */
-async function measureMemory(store: Measurable): Promise<number> {
+async function measureMemory(store: Measurable, load: typeof SMALL_PUTS): Promise<number> {
   let next = 0;
-  await inParallel(SMALL_PUTS.clients, SMALL_PUTS.clients, async () => {
+  await inParallel(load.clients, load.clients, async () => {
     const client = await store.open();
-    for (let at = next++; at < SMALL_PUTS.count; at = next++) await client.put(`small/${at % SMALL_PUTS.keys}`, `${at}`);
+    for (let at = next++; at < load.count; at = next++) await client.put(`small/${at % load.keys}`, load.valueAt(at));
     client.close();
   });
   return residentMiB((await store.servers()).leader);

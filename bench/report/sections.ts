@@ -31,6 +31,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
     'bulk-import': [{ command: `${goals('transactions')} ${records}`, seconds: rounds * (6 + 13 * millions) }],
     memory: [{ command: goals('memory'), seconds: rounds * 16 }],
+    settled: [{ command: goals('settled'), seconds: rounds * 80 }],
     fleet: [
       { command: `fleet --levels 1000,10000 --seconds ${Math.ceil((rounds * seconds) / 3)}`, seconds: 95 + 4 * rounds * seconds },
     ],
