@@ -139,16 +139,16 @@ async function countKeysAt(
 }
 
 /**
- * Looks for names that have no value at either revision. Throws a UsageError if no other name is left. Otherwise resolves with
- * a warning for each of them that is a folder.
+ * Resolves with warnings about the names that have no value at either revision. Throws a UsageError if no other name is left
+ * and one of them is a folder.
  */
 export async function checkNames(typed: TypedRevert, to: number, until: number): Promise<readonly string[]> {
   const { context, options, scope, flags } = typed;
   const folders = new Map<KeySelection, string>();
-  let unknown = 0;
+  const unknown: KeySelection[] = [];
   for (const each of scope) {
     if ((await countKeysAt(typed, each, to)) !== 0 || (await countKeysAt(typed, each, until)) !== 0) continue;
-    unknown += 1;
+    unknown.push(each);
     // A prefix that ends in a star was meant as a pattern too.
     const mayBeFolder = !each.isPrefix || each.name.endsWith('*');
     const findAt = (revision: number): Promise<string | null> =>
@@ -162,12 +162,15 @@ export async function checkNames(typed: TypedRevert, to: number, until: number):
       names.map((name) => ({ name, isPrefix: true })),
       { to, ...flags },
     );
-  if (unknown < scope.length)
-    return [...folders].map(([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`);
   const [first] = folders.keys();
-  if (first !== undefined)
+  if (first !== undefined && unknown.length === scope.length)
     throw new UsageError(describeFolder(first.name), { next: `to revert its keys: ${lineFor([...folders.values()])}` });
-  throw new UsageError(`no such key exists at revision ${to}${until === to ? '' : ` or at revision ${until}`}`, {
-    next: `check the name; to see recent changes: ${formatCommand(context, 'history', [], { prefix: '' })}`,
-  });
+  const warnings = [...folders].map(
+    ([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`,
+  );
+  const missing = unknown.filter((each) => !folders.has(each) && each.name !== '').map(({ name }) => name);
+  if (missing.length === 0) return warnings;
+  const when = `at revision ${to}${until === to ? '' : ` or at revision ${until}`}`;
+  const history = formatCommand(context, 'history', [], { prefix: '' });
+  return [...warnings, `No key matches ${listSome(missing)} ${when}. To see recent changes: ${history}`];
 }
