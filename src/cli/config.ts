@@ -1,8 +1,7 @@
-import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import Conf from 'conf';
-import { errorMessageOf } from '../base/cluster-error.ts';
+import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
+import { escapeForTerminal } from '../base/safe.ts';
 import { alignTextColumns } from '../base/text/columns.ts';
-import { editedText } from '../base/text/edited-text.ts';
 import { didYouMean } from '../base/text/suggest.ts';
 import { UsageError } from '../base/usage-error.ts';
 import {
@@ -12,19 +11,23 @@ import {
   listKeyBindings,
   REBINDABLE_ACTIONS,
 } from '../console/terminal/key-preferences.ts';
+import { describeWriteError } from '../ops/commands/typed-path.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 import { printLinesOrJson } from '../ops/terminal/print.ts';
 import {
   CLI_CONFIG_FILE_BASENAME,
   findJsonFileProblem,
   keyBindingsFromSetting,
+  readPreferenceFile,
   settingLineNumber,
   USER_SETTING_SCHEMAS,
   userConfigDir,
   userSettingsPath,
 } from '../ops/terminal/settings-file.ts';
+import { findSettingWarning } from './config-warnings.ts';
 
 type Name = keyof typeof USER_SETTING_SCHEMAS;
+type Environment = CliCommandInvocation['io']['env'];
 type Values = Record<string, unknown>;
 
 export const CONFIG_ACTIONS = ['get', 'set', 'unset', 'path', 'keys'] as const;
@@ -37,25 +40,28 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
     await printLinesOrJson(io, globals, [path], { path });
     return 0;
   }
-  const store = openStore(io.env);
+  const values = readValues(io.env);
   switch (action) {
     case 'show':
-      await show(invocation, store);
+      await show(invocation, values);
       return 0;
     case 'keys':
-      await showKeys(invocation, store);
+      await showKeys(invocation, values);
       return 0;
     case 'get': {
-      const found = isKeyName(name) ? chosenKeys(store).get(actionOf(name)) : store.get(settingName(name));
+      const found = isKeyName(name) ? chosenKeys(values).get(actionOf(name)) : values[settingName(name)];
       await printLinesOrJson(io, globals, found === undefined ? [] : [String(found)], { value: found ?? null });
       return found === undefined ? 3 : 0;
     }
-    case 'set':
-      if (isKeyName(name)) for (const note of setKeys(store, actionOf(name), value)) io.err.write(`${note}\n`);
-      else set(store, settingName(name), value);
+    case 'set': {
+      const notes = isKeyName(name)
+        ? setKeys(io.env, values, actionOf(name), value)
+        : await set(invocation, values, settingName(name), value);
+      for (const note of notes) io.err.write(`${escapeForTerminal(note)}\n`);
       return 0;
+    }
     case 'unset':
-      store.delete(isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name));
+      write(io.env, isKeyName(name) ? `keys.${actionOf(name)}` : settingName(name), null);
       return 0;
     default:
       throw new UsageError(`unknown action "${action}" for config`, {
@@ -71,19 +77,19 @@ function withVerb(args: readonly string[]): readonly string[] {
   return [rest.length === 0 ? 'get' : 'set', first, ...rest];
 }
 
-async function show({ io, globals }: CliCommandInvocation, store: Conf<Values>): Promise<void> {
+async function show({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
   const names = Object.keys(USER_SETTING_SCHEMAS).filter(isName);
   const lines = alignTextColumns([
-    ...names.map((each) => [each, String(store.get(each) ?? '(not set)'), USER_SETTING_SCHEMAS[each].summary]),
+    ...names.map((each) => [each, String(values[each] ?? '(not set)'), USER_SETTING_SCHEMAS[each].summary]),
     ['keys.ACTION', '', 'keys of the console, as in config keys.undo z,Ctrl-X; config keys lists them all'],
   ]);
-  const keys = [...chosenKeys(store)].map(([action, keys]) => `keys.${action} ${keys}`);
-  const values = Object.fromEntries(names.map((each) => [each, store.get(each) ?? null]));
-  await printLinesOrJson(io, globals, [...lines, ...keys], { ...values, keys: Object.fromEntries(chosenKeys(store)) });
+  const keys = [...chosenKeys(values)].map(([action, keys]) => `keys.${action} ${keys}`);
+  const json = Object.fromEntries(names.map((each) => [each, values[each] ?? null]));
+  await printLinesOrJson(io, globals, [...lines, ...keys], { ...json, keys: Object.fromEntries(chosenKeys(values)) });
 }
 
-async function showKeys({ io, globals }: CliCommandInvocation, store: Conf<Values>): Promise<void> {
-  const { keymap, problems } = buildKeymap(chosenKeys(store));
+async function showKeys({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
+  const { keymap, problems } = buildKeymap(chosenKeys(values));
   const rows = listKeyBindings(keymap);
   await printLinesOrJson(
     io,
@@ -96,7 +102,7 @@ async function showKeys({ io, globals }: CliCommandInvocation, store: Conf<Value
 const KEYS = 'keys.';
 const isKeyName = (name: string | undefined): name is string => name?.startsWith(KEYS) === true;
 
-const chosenKeys = (store: Conf<Values>): ReadonlyMap<string, string> => keyBindingsFromSetting(store.get('keys'));
+const chosenKeys = (values: Values): ReadonlyMap<string, string> => keyBindingsFromSetting(values['keys']);
 
 function actionOf(name: string): string {
   const action = name.slice(KEYS.length);
@@ -107,12 +113,12 @@ function actionOf(name: string): string {
 }
 
 /** Binds keys to a console action. Returns a note for each action that has lost its default key. */
-function setKeys(store: Conf<Values>, action: string, text: string | undefined): readonly string[] {
+function setKeys(env: Environment, values: Values, action: string, text: string | undefined): readonly string[] {
   if (text === undefined)
     throw new UsageError(`config set keys.${action} needs keys`, { next: 'z, Ctrl-X, or several with commas; none' });
   try {
-    const notes = checkChoice(chosenKeys(store), action, text);
-    store.set(`keys.${action}`, text);
+    const notes = checkChoice(chosenKeys(values), action, text);
+    write(env, `keys.${action}`, text);
     return notes;
   } catch (error) {
     if (error instanceof KeyBindingError) throw new UsageError(error.message, { next: error.next });
@@ -120,29 +126,42 @@ function setKeys(store: Conf<Values>, action: string, text: string | undefined):
   }
 }
 
-/** Opens the preferences, which only their owner can read. Throws a UsageError with the line of a syntax error. */
-function openStore(env: CliCommandInvocation['io']['env']): Conf<Values> {
+/** Creates the folder if the file is missing. */
+function openStore(env: Environment): Conf<Values> {
   const rules = Object.entries(USER_SETTING_SCHEMAS).map(([name, { summary: _, ...rule }]) => [name, rule] as const);
   const schema = { ...Object.fromEntries(rules), keys: { type: 'object', additionalProperties: { type: 'string' } } } as const;
+  return new Conf<Values>({
+    projectName: 'raftkv-tui',
+    cwd: userConfigDir(env),
+    configName: CLI_CONFIG_FILE_BASENAME,
+    configFileMode: 0o600,
+    schema,
+    // `conf` passes the file decoded as UTF-8, which it may not be. A power failure can leave it empty.
+    deserialize: () => JSON.parse(readPreferenceFile(userSettingsPath(env)).trim() || '{}'),
+  });
+}
+
+/** Null removes the setting. Throws a ClusterError for the file, and the error of `conf` for an invalid value. */
+function write(env: Environment, name: string, value: string | boolean | null): void {
+  try {
+    if (value === null) openStore(env).delete(name);
+    else openStore(env).set(name, value);
+  } catch (error) {
+    if (!systemErrorCodeOf(error)) throw error;
+    throw new ClusterError(`${userSettingsPath(env)} cannot be written: ${describeWriteError(error)}.`);
+  }
+}
+
+/** Writes nothing. Throws a UsageError with the line of a mistake in the file. */
+function readValues(env: Environment): Values {
   const path = userSettingsPath(env);
-  const text = existsSync(path) ? editedText(readFileSync(path)) : '';
+  const text = readPreferenceFile(path);
+  if (text.trim() === '') return {};
   const problem =
     findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
   if (problem !== null) throw configError(problem);
-  // Deletes an empty preferences file, which a power failure can leave: the `conf` library would report it as damaged.
-  if (text.trim() === '') rmSync(path, { force: true });
   try {
-    const store = new Conf<Values>({
-      projectName: 'raftkv-tui',
-      cwd: userConfigDir(env),
-      configName: CLI_CONFIG_FILE_BASENAME,
-      configFileMode: 0o600,
-      schema,
-      // `conf` passes the file decoded as UTF-8, which it may not be.
-      deserialize: () => JSON.parse(editedText(readFileSync(path))),
-    });
-    if (existsSync(store.path)) chmodSync(store.path, 0o600);
-    return store;
+    return openStore(env).store;
   } catch (error) {
     const [message = ''] = errorMessageOf(error)
       .replace(/^Config schema violation: /, '')
@@ -156,19 +175,28 @@ function configError(problem: string): UsageError {
   return new UsageError(problem, { next: 'correct the line, or delete the file to start over' });
 }
 
-function set(store: Conf<Values>, name: Name, value: string | undefined): void {
+/** Resolves with a warning if the value is unlikely to do what the user meant. */
+async function set(
+  invocation: CliCommandInvocation,
+  before: Values,
+  name: Name,
+  value: string | undefined,
+): Promise<readonly string[]> {
   if (value === undefined) throw new UsageError(`config set ${name} needs a value`, { next: USER_SETTING_SCHEMAS[name].summary });
   const wantsSwitch = USER_SETTING_SCHEMAS[name].type === 'boolean';
   if (wantsSwitch && value !== 'true' && value !== 'false') {
     throw new UsageError(`${name} cannot be "${value}"`, { next: 'true or false' });
   }
   try {
-    store.set(name, wantsSwitch ? value === 'true' : value);
-  } catch {
+    write(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
+  } catch (error) {
+    if (error instanceof ClusterError) throw error;
     const schema = USER_SETTING_SCHEMAS[name];
     const near = 'enum' in schema ? didYouMean(value, schema.enum) : null;
     throw new UsageError(`${name} cannot be "${value}"`, { next: near ?? schema.summary });
   }
+  const warning = await findSettingWarning(invocation, name, value, String(before[name] ?? ''));
+  return warning === null ? [] : [`warning: ${warning}`];
 }
 
 function settingName(name: string | undefined): Name {

@@ -1,4 +1,6 @@
 /** Runs a parsed command line on the cluster that its flags select. */
+
+import { escapeForTerminal } from '../base/safe.ts';
 import { quoteForPosixShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { isPath } from '../ops/cluster/files/home.ts';
@@ -85,12 +87,13 @@ async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: str
 
 function globalsOf(
   given: readonly GivenFlag[],
-  { env }: CliIo,
+  { env, err }: CliIo,
   spec: CommandSpec,
   positional: readonly string[],
 ): GlobalCliOptions {
   const flags = parseFlags(GLOBAL_FLAGS, given);
   const settings = readUserSettings(env);
+  if (settings.warning !== undefined && spec.cluster !== 'none') err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
   const login = {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -89,4 +89,61 @@ it('a damaged file of lessons stays as it is, and its line is named', async () =
   expect(run.exit).toBe(0);
   expect(run.err).toContain(`${file('lessons')}:2: extra comma`);
   expect(readFileSync(file('lessons'), 'utf8')).toBe(text);
+});
+
+it.each([null, '', '{}'])('writes nothing while it reads preferences with the content %j', async (text) => {
+  if (text === null) rmSync(join(folder, 'raftkv-tui'), { recursive: true });
+  else for (const name of ['config', 'lessons']) writeFileSync(file(name), text, { mode: 0o444 });
+  const listFiles = (): unknown =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [name, statSync(join(folder, name)).ctimeMs]);
+  const before = listFiles();
+  for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']])
+    expect(await cli(argv, { env: env() })).toMatchObject({ exit: 0, err: '' });
+  expect(listFiles()).toEqual(before);
+});
+
+it('makes the file private when it writes it', async () => {
+  writeFileSync(file(), '{}', { mode: 0o644 });
+  await cli(['config', 'theme', 'dark'], { env: env() });
+  expect(statSync(file()).mode & 0o777).toBe(0o600);
+});
+
+it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])('blames the file if config %s cannot write it', async (line) => {
+  writeFileSync(file(), '');
+  const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: file() } });
+  expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('config.json cannot be written') });
+});
+
+it.each([
+  ['config', 1],
+  ['put k v', 0],
+  ['learn ls', 0],
+])('tells the user of %s that a file cannot be read', async (line, exit) => {
+  for (const name of ['config', 'lessons']) mkdirSync(file(name));
+  expect(await cli(line.split(' '), { env: env() })).toMatchObject({
+    exit,
+    err: expect.stringContaining('.json cannot be read'),
+  });
+});
+
+it.each([
+  ['read-only true', /config set read-only remote,default\n$/],
+  ['read-only on --cluster staging', /config set read-only remote,staging\n$/],
+  ['read-only all', /config set read-only remote,default,staging\n$/],
+  ['read-only false', /config unset read-only\n$/],
+  ['read-only remote,stagign', /config set read-only remote,staging\n$/],
+  ['read-only staging,etcd-b2bd2b84', /^$/],
+  ['cluster stagign', /config set cluster staging\n$/],
+  ['home ~/clusters', /config set home '?\/.*clusters/],
+  ['home /clusters', /unset RAFTKV_HOME\n$/],
+])('accepts config %s, and warns if another line was probably meant', async (line, warning) => {
+  for (const name of ['default', 'staging']) mkdirSync(join(folder, 'home', name), { recursive: true });
+  writeFileSync(file(), '{"read-only": "remote"}');
+  const run = await cli(['config', ...line.split(' ')], { env: { ...env(), RAFTKV_HOME: join(folder, 'home') } });
+  expect(run).toEqual({ exit: 0, out: '', err: expect.stringMatching(warning) });
+});
+
+it('warns of a file in which read-only is a switch', async () => {
+  writeFileSync(file(), '{"read-only": true}');
+  expect((await cli(['get', 'k'], { env: env() })).err).toContain('Write: "read-only": "default"');
 });

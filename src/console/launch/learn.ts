@@ -31,7 +31,7 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
   const progress = new LessonProgressStore(invocation.io.env);
   if (progress.problem !== null) {
     invocation.io.err.write(
-      `${escapeForTerminal(progress.problem)}\nYour place in the lessons is not saved until the line is corrected.\n`,
+      `${escapeForTerminal(progress.problem)}\nYour place in the lessons is not saved until this is corrected.\n`,
     );
   }
   if (args[0] === 'ls') return list(invocation, progress, language);

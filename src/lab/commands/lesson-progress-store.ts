@@ -1,37 +1,42 @@
-/** The user's progress in the lessons, stored beside the preferences. */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import Conf from 'conf';
-import { findJsonFileProblem, userConfigDir } from '../../ops/terminal/settings-file.ts';
+import { errorMessageOf } from '../../base/cluster-error.ts';
+import { findJsonFileProblem, readPreferenceFile, userConfigDir } from '../../ops/terminal/settings-file.ts';
 import type { Lesson, LessonName } from '../lesson/lesson.ts';
 import { type LessonProgressState, parseLessonProgress } from '../lesson/progress.ts';
 
 export class LessonProgressStore {
-  /** The file with the user's lesson progress. Null when it is damaged: the file is left unchanged, and no progress is saved. */
-  readonly #store: Conf<Record<string, unknown>> | null;
+  readonly #dir: string;
+  readonly #path: string;
+  /** Why the file cannot be used. It is then left unchanged, and no progress is saved. */
   readonly problem: string | null;
 
   constructor(env: Readonly<Record<string, string | undefined>>) {
-    const path = join(userConfigDir(env), 'lessons.json');
-    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
-    this.problem = findJsonFileProblem(path, text);
-    if (text.trim() === '') rmSync(path, { force: true });
-    this.#store =
-      this.problem === null
-        ? new Conf({ projectName: 'raftkv-tui', cwd: userConfigDir(env), configName: 'lessons', configFileMode: 0o600 })
-        : null;
+    this.#dir = userConfigDir(env);
+    this.#path = join(this.#dir, 'lessons.json');
+    try {
+      this.problem = findJsonFileProblem(this.#path, readPreferenceFile(this.#path));
+    } catch (error) {
+      this.problem = errorMessageOf(error);
+    }
+  }
+
+  /** A power failure can leave the file empty. */
+  #read(): Record<string, unknown> {
+    return JSON.parse(readPreferenceFile(this.#path).trim() || '{}') ?? {};
   }
 
   of(lesson: Lesson): LessonProgressState {
-    return parseLessonProgress(this.#store?.get(lesson.name), lesson);
+    return parseLessonProgress(this.problem === null ? this.#read()[lesson.name] : undefined, lesson);
   }
 
-  /** Saves the user's progress in a lesson. Errors are ignored: without the file, a lesson begins at its first page. */
   save(name: LessonName, progress: LessonProgressState): void {
+    if (this.problem !== null) return;
     try {
-      this.#store?.set(name, progress);
+      const file = { projectName: 'raftkv-tui', cwd: this.#dir, configName: 'lessons', configFileMode: 0o600 };
+      new Conf({ ...file, deserialize: () => this.#read() }).set(name, progress);
     } catch {
-      // An error while saving the lesson progress is ignored: only the progress is lost, and the lesson continues.
+      // Only the progress is lost, and the lesson continues.
     }
   }
 }

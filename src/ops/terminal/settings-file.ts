@@ -1,7 +1,8 @@
 /** Reads the user's preferences without the library that writes them, since every command reads them and few change them. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { defined } from '../../base/defined.ts';
 import { findJsonSyntaxProblem } from '../../base/json-problem.ts';
 import { editedText } from '../../base/text/edited-text.ts';
@@ -21,6 +22,8 @@ export interface UserSettings {
    * none. Commands then refuse to guess the cluster.
    */
   readonly problem?: string;
+  /** Says why the file, or its protection of clusters, has no effect. */
+  readonly warning?: string;
 }
 
 export const USER_SETTING_SCHEMAS = {
@@ -65,14 +68,23 @@ export function findJsonFileProblem(path: string, text: string): string | null {
   return found === null ? null : `${path}:${found.line}: ${found.problem}`;
 }
 
+/** Empty if there is no such file. Throws a ClusterError if it cannot be read. */
+export function readPreferenceFile(path: string): string {
+  try {
+    return existsSync(path) ? editedText(readFileSync(path)) : '';
+  } catch (error) {
+    throw new ClusterError(`${path} cannot be read: ${errorMessageOf(error)}`);
+  }
+}
+
 /** Ignores invalid settings, so that a wrong theme stops no command. */
 export function readUserSettings(env: Environment): UserSettings {
   const path = userSettingsPath(env);
   let content: string;
   try {
-    content = editedText(readFileSync(path));
-  } catch {
-    return { keys: new Map() };
+    content = readPreferenceFile(path);
+  } catch (error) {
+    return { keys: new Map(), warning: `the preferences are ignored, because ${errorMessageOf(error)}` };
   }
   const damage = findJsonFileProblem(path, content);
   if (damage !== null || content.trim() === '') {
@@ -108,6 +120,9 @@ export function readUserSettings(env: Environment): UserSettings {
     ...(found.get('mouse') === false ? { mouse: false } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),
     ...(wrong === undefined ? {} : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
+    ...(found.get('read-only') === true && {
+      warning: `${path}:${settingLineNumber(content, 'read-only')}: read-only takes the names of clusters. Write: "read-only": "${cluster ?? 'default'}"`,
+    }),
     keys: keyBindingsFromSetting(found.get('keys')),
   };
 }
