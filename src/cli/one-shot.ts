@@ -5,6 +5,7 @@ import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
 import type { CommandArgs, CommandContext, CommandSpec } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
+import { refreshFor } from '../ops/commands/fresh-status.ts';
 import { prepareCommand } from '../ops/commands/gate.ts';
 import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
@@ -19,8 +20,6 @@ import { readStdinTransaction, readStdinValue } from '../ops/terminal/standard-i
 import { refuseStopped } from '../ops/terminal/stopped-cluster.ts';
 import { awaitCluster } from './await-cluster.ts';
 import { runExternalProgram } from './run-program.ts';
-
-const REFRESH_MS = 1_000;
 
 export async function runOneShot(
   spec: CommandSpec,
@@ -42,8 +41,7 @@ export async function runOneShot(
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
-    // Fault commands may name `leader` or `all`, so the status must be known first.
-    if (spec.group === 'faults' || spec.action !== undefined) await driver.refresh(REFRESH_MS);
+    await refreshFor(spec, args, driver);
     const context: CommandContext = {
       driver,
       marked: [],

@@ -86,7 +86,7 @@ describe('a node that comes back with other data than it had', () => {
     await cluster.stopNode(ids(3).find((id) => id !== leader && id !== odd) ?? '');
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
-    const words = `2 nodes other than ${odd} must be running and have all committed entries, and only ${leader} has. See status, and start the others or wait until they have caught up.`;
+    const words = `2 voters other than ${odd} must be running and have all committed entries, and only ${leader} has. See status, and start the others or wait until they have caught up.`;
     await expect(driver.act({ type: 'refill', node: odd })).rejects.toThrow(words);
     for (const action of [
       { type: 'refill', node: odd },

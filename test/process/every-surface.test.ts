@@ -1,10 +1,11 @@
-/** Every store command gives the same result on every surface, on real nodes and in virtual time. */
+/** Every store command gives the same result on every surface, on real nodes and in virtual time. Faults hit the same roles. */
 
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { splitCommandLine } from '../../src/base/text/command-line-words.ts';
+import { startCluster, type TestCluster } from '../../src/cli/testing/testing-library.ts';
 import type { ScenarioEnvironmentFactory } from '../../src/lab/scenario/environment.ts';
-import { startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
+import { adoptClusterForScenario, startScenarioCluster } from '../../src/lab/scenario/live-cluster.ts';
 import { runScenarioScript } from '../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
@@ -13,9 +14,10 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
 import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
-import { runShellLine } from '../../src/ops/shell/run-line.ts';
+import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
-import { embeddedCluster } from './embedded-cluster.ts';
+import { EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
+import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const { signal } = new AbortController();
@@ -189,4 +191,92 @@ it('shows the bytes that a failed cas found', async () => {
   expect([await swap(await cluster.client()), await world.run(swap(world.driver.kv))]).toEqual([found, found]);
   const { out } = await runCommand(['cas', 'image', 'text', '--absent', '--json', '--home', cluster.home], {});
   expect(JSON.parse(out)).toEqual({ ...found, current: '', base64: '/9g=' });
+});
+
+describe.runIf(RUNS_FULL_SEARCHES)('three voters and a learner with a longer timeout, beside another cluster', () => {
+  const STORY = ['fault isolate leader', 'put a 1 --deadline 30s', 'fault pause leader', 'fault isolate followers'];
+  const LEARNER = 'n4';
+  let cluster: TestCluster;
+  /** The cluster that a command without flags selects. */
+  let other: EmbeddedCluster;
+
+  beforeAll(async () => {
+    other = await EmbeddedCluster.start({ nodes: 1 });
+    cluster = await startCluster({ electionMs: 1_500 });
+    await cluster.run('member add --learner');
+  }, 120_000);
+  afterAll(() => Promise.all([cluster?.close(), other?.close()]));
+  beforeEach(() => cluster.heal(), 60_000);
+
+  async function type(args: readonly string[], input = ''): Promise<string> {
+    const run = await runCommand(args, { RAFTKV_HOME: other.home, XDG_CONFIG_HOME: join(other.home, '.config') }, input);
+    expect(run, run.out + run.err).toMatchObject({ exit: 0 });
+    return run.out + run.err;
+  }
+
+  async function open(watch = false): Promise<ClusterDriver> {
+    const driver = await openLocalCluster('default', { home: cluster.home, watch });
+    onTestFinished(() => driver.close());
+    await driver.refresh(5_000);
+    return driver;
+  }
+
+  async function playInConsole(): Promise<void> {
+    const driver = await open(true);
+    const first = driver.status().leader;
+    for (const line of STORY) {
+      const parsed = parseShellLineToCommand(line, { driver, surface: 'console', marked: [], cursor: null, signal });
+      if (!parsed.ok) throw new Error(parsed.problem.lines.join());
+      if (line === STORY[0]) expect(parsed.command.consequence?.text).toContain('within 4.5 s');
+      expect(await parsed.command.run()).toMatchObject({ exit: 0 });
+      // The user sees the new leader before typing the next line.
+      if (line === STORY[1]) await until(() => ([first, null].includes(driver.status().leader) ? null : true));
+    }
+  }
+
+  async function playScenario(): Promise<void> {
+    const script = parseScenarioScript('story.txt', ['cluster 3', ...STORY].join('\n\n'));
+    const driver = await open();
+    const played = await runScenarioScript(script, (shape) => adoptClusterForScenario(driver, shape, signal), { update: true });
+    expect(played.failure).toBeNull();
+  }
+
+  const lineByLine = (run: (line: string) => Promise<unknown>) => async (): Promise<void> => {
+    for (const line of STORY) await run(line);
+  };
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['argv', lineByLine((line) => type([...line.split(' '), '--home', cluster.home]))],
+    ['sh', () => type(['sh', '--home', cluster.home], STORY.join('\n'))],
+    ['the test library', lineByLine((line) => cluster.run(line))],
+    ['the console', playInConsole],
+    ['a scenario', playScenario],
+  ])('hits the same roles through %s', async (surface, play) => {
+    const first = await cluster.leader();
+    await play();
+    const { faults, nodes } = (await open()).status();
+    // The third voter has elected the second leader, and cannot begin another term.
+    const second = nodes.find(({ id, state }) => state === 'up' && id !== first && id !== LEARNER)?.status?.votedFor;
+    // A scenario has no part for a learner that it has not added.
+    const followers = nodes.map(({ id }) => id).filter((id) => id !== second && (id !== LEARNER || surface !== 'a scenario'));
+    expect(faults.map(({ command }) => command)).toEqual([`isolate ${first}`, `pause ${second}`, `isolate ${followers}`]);
+    expect((await other.run('faults')).json).toEqual({ faults: [] });
+    expect((await cluster.run('member')).text).toMatch(/n4 +learner/);
+  });
+
+  it('ends a fault with the advised line, and lists it no longer', async () => {
+    const printed = await type(['sh', '--home', cluster.home], `pause ${LEARNER}`);
+    expect((await cluster.run('nodes')).text).toMatch(/n4 +paused/);
+    await type(splitCommandLine(/To end it: raftkv-tui (.*)/.exec(printed)?.[1] ?? '').map(({ text }) => text));
+    expect((await cluster.run('faults')).json).toEqual({ faults: [] });
+  });
+
+  it('counts only the voters before it damages a disk', async () => {
+    await expect(cluster.run('rot n1,n2,n4')).rejects.toThrow('2 of 3 voters (n1, n2)');
+  });
+
+  it('counts only the voters before it refills a node', async () => {
+    await cluster.run('pause minority');
+    expect(await type(['refill', LEARNER, '--yes', '--home', cluster.home])).toContain('refilled n4');
+  });
 });

@@ -31,7 +31,7 @@ describe('a cluster of this machine', () => {
     await console.act(rot(N3));
     // The fault would kill the process of a running node, which for n2 is this one.
     await cluster.stopNode(N2);
-    await expect(console.act(rot(N2))).rejects.toThrow('would damage 2 of 3 nodes');
+    await expect(console.act(rot(N2))).rejects.toThrow('would damage 2 of 3 voters');
   });
 });
 

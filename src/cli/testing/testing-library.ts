@@ -261,7 +261,6 @@ class RunningCluster implements TestCluster {
   async run(line: string): Promise<CommandOutput> {
     const { signal } = this.#closed;
     signal.throwIfAborted();
-    await this.#driver.refresh(REFRESH_MS);
     const { exit, json, lines } = await runShellLine(line, { driver: this.#driver, marked: [], cursor: null, signal });
     const text = lines.join('\n');
     if (exit !== 0) throw new ClusterError(`'${line}' failed with exit code ${exit}: ${text}`);

@@ -14,8 +14,8 @@ export function lateAfterMs({ polling }: ClusterStatus): number {
   return polling === undefined ? LATE_MS : LATE_WHEN_POLLED_MS;
 }
 
-/** Maximum time in milliseconds since the last heartbeat for which a follower counts as connected to its leader. */
-const HEARS_MS = LIMITS.heartbeatMs * 4;
+/** A follower counts as connected to its leader until it has missed this many heartbeats. */
+const MISSED_HEARTBEATS = 4;
 /** Maximum age in milliseconds of a node's status from which the console computes the node's election timer. */
 const FRESH_MS = 1_500;
 
@@ -31,6 +31,7 @@ export function electionTimer({ state, status, seenAt }: ObservedNode, now: numb
   if (age > FRESH_MS) return null;
   const { elapsedMs, timeoutMs } = status.election;
   const standing = status.role === 'candidate' || status.role === 'pre-candidate';
-  if (!standing && status.leader !== null && elapsedMs < HEARS_MS) return null;
+  const heartbeatMs = status.settings?.heartbeatMs ?? LIMITS.heartbeatMs;
+  if (!standing && status.leader !== null && elapsedMs < MISSED_HEARTBEATS * heartbeatMs) return null;
   return { part: clamp((elapsedMs + age) / Math.max(1, timeoutMs), 0, 1) };
 }

@@ -6,7 +6,7 @@ import { routeOf } from '../../client/call.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import type { CommandContext, CommandResult } from '../../ops/commands/command.ts';
 import { injectedFaultId } from '../../ops/commands/command.ts';
-import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
+import { parseShellLineToCommand, prepareShellLine } from '../../ops/shell/run-line.ts';
 import type { ScenarioCondition } from './condition.ts';
 import { describeEntry, type ScenarioContext } from './context.ts';
 import type { ScenarioEnvironment } from './environment.ts';
@@ -55,6 +55,8 @@ export class ScenarioInterpreter {
   #stageOrNull: ScenarioContext | null = null;
   #session = 0;
   #sequence = 0;
+  /** Each statement begins with a poll, which also serves its first line. */
+  #isStatusFresh = false;
   readonly #running = new Map<string, RunningCommand>();
   readonly #faults: { readonly line: string; readonly id: number }[] = [];
 
@@ -82,6 +84,7 @@ export class ScenarioInterpreter {
 
   async play(statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
     await this.#env.poll();
+    this.#isStatusFresh = true;
     const context = this.#context;
     context.noteLeaders();
     switch (statement.type) {
@@ -223,7 +226,9 @@ export class ScenarioInterpreter {
     const emit: CommandContext['emit'] = ({ json, lines }) => void emitted.push(...(json === null ? [] : lines));
     // A simulated cluster has no folder. On a real one, commands read the clock themselves.
     const clock = driver.status().dir === null ? { wall: this.#env.wall() } : {};
-    const parsed = parseShellLineToCommand(line, { ...base, ...clock, emit });
+    const context = { ...base, ...clock, emit };
+    const parsed = this.#isStatusFresh ? parseShellLineToCommand(line, context) : await prepareShellLine(line, context);
+    this.#isStatusFresh = false;
     if (!parsed.ok) return { ...parsed.problem, emitted, isRead: false };
     return { ...(await parsed.command.run()), emitted, isRead: parsed.command.effect === 'reads' };
   }

@@ -24,6 +24,7 @@ import type {
 } from '../../ops/cluster/driver.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
+import { listVoters } from '../../ops/cluster/voters.ts';
 import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
@@ -216,7 +217,7 @@ export class VirtualDriver implements ClusterDriver {
 
   #runFault(action: FaultAction | RepairAction): Promise<ClusterActionResult> | ClusterActionResult {
     if (isLastingFaultAction(action)) return this.#inject(action);
-    if (action.type === 'rot') return this.#faults.rot(action);
+    if (action.type === 'rot') return this.#faults.rot(action, listVoters(this.status()));
     if (action.type === 'stall') return this.#stall(action.nodes, action.stallMs);
     return this.#faults.repair(action);
   }

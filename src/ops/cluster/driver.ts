@@ -204,6 +204,8 @@ export interface ClusterStatus {
   readonly leader: NodeId | null;
   readonly term: Term;
   readonly faults: readonly ActiveFault[];
+  /** The election timeout with which this program has started nodes that do not report theirs. */
+  readonly electionMs?: number | undefined;
   readonly polling?: StatusPollingLoad | undefined;
   readonly databases?: EtcdDatabasesStatus | undefined;
   /** Another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
@@ -469,6 +471,8 @@ export interface ClusterDriver {
   readonly status: () => ClusterStatus;
   /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
   readonly refresh: (timeoutMs: number) => Promise<void>;
+  /** Reads the members, processes and active faults of a cluster on this machine. Sends no request to a node. */
+  readonly poll?: () => Promise<void>;
   /** Calls `listener` with each past event of the cluster in order, then with each new one. */
   readonly onEvent: (listener: (event: ClusterEvent) => void) => () => void;
   /** Rejects with the reason if the action is in none of `actionGroups`. */

@@ -41,6 +41,7 @@ import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { limitToReadableKeys, readReadableUsage } from './readable-keys.ts';
 import { trustDisks } from './trust-disks.ts';
+import { listVoters } from './voters.ts';
 import { ClusterWatch } from './watch/cluster-watch.ts';
 import { LiveChecks } from './watch/live-checks.ts';
 import { MemberTracker } from './watch/member-tracker.ts';
@@ -147,10 +148,7 @@ export class NativeDriver implements ClusterDriver {
     return url;
   }
 
-  /** Reads the process states and the active faults on this machine. Sends no request to a node. */
-  poll(): Promise<void> {
-    return this.#watch.poll();
-  }
+  readonly poll = (): Promise<void> => this.#watch.poll();
 
   /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
   readonly refresh = async (timeoutMs: number): Promise<void> => {
@@ -275,7 +273,10 @@ export class NativeDriver implements ClusterDriver {
       elections: ({ node }) => this.#campaign(local.admin, node),
       'member-changes': (action, { signal }) => changeLocalClusterMembers({ ...local, signal }, action),
       refill: ({ node }, { signal }) =>
-        refillNodeFromLeader({ ...local, file: this.#members.file ?? local.file, client: this.#client, signal }, node),
+        refillNodeFromLeader(
+          { ...local, file: this.#members.file ?? local.file, client: this.#client, voters: listVoters(this.status()), signal },
+          node,
+        ),
       trust: ({ nodes }, { signal }) => this.#trust(local.admin, nodes, signal),
       'stop-cluster': () => stop(local),
     };
@@ -328,7 +329,8 @@ export class NativeDriver implements ClusterDriver {
 
   async #rot(local: LocalDriverOptions, action: Extract<ClusterAction, { readonly type: 'rot' }>): Promise<ClusterActionResult> {
     await local.guard?.stand();
-    const result = await local.faults.rot(action);
+    if (!action.force) await this.refresh(1_000);
+    const result = await local.faults.rot(action, listVoters(this.status()));
     this.#watch.reportFault('rot', `rot ${action.nodes.join(',')}`);
     return result;
   }

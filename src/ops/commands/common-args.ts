@@ -66,3 +66,5 @@ export function readOptions(context: CommandContext, args: ReadArgs): ReadOption
 export function nodeScope({ driver, marked, cursor }: CommandContext): NodeSelectionContext {
   return { status: driver.status(), marked, cursor, random: Math.random };
 }
+
+export const faultScope = (context: CommandContext): NodeSelectionContext => ({ ...nodeScope(context), isForFault: true });

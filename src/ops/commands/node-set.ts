@@ -10,6 +10,7 @@ import { parseClientEnd } from '../../store/fault/client-faults.ts';
 import { bridgePartitionGroups, ringPartitionGroups } from '../../store/fault/presets.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from '../explain/connectivity.ts';
+import { isReporting } from '../explain/diagnosis/reports.ts';
 
 export interface NodeSelectionContext {
   readonly status: ClusterStatus;
@@ -17,6 +18,8 @@ export interface NodeSelectionContext {
   readonly cursor: NodeId | null;
   /** Returns a random number, uniformly distributed in [0, 1), to select the nodes of `random`. */
   readonly random: () => number;
+  /** Whether the nodes get a new fault. `followers` then spares a leader that is down or has just lost its role. */
+  readonly isForFault?: boolean;
 }
 
 export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
@@ -28,6 +31,9 @@ export const NODE_SELECTOR_KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['selected', 'the nodes selected in the console, else the one under the cursor'],
   ['all', 'every node'],
 ]);
+
+/** Whether the nodes that `text` selects depend on the leader, the voters or the running nodes. */
+export const namesRole = (text: string): boolean => /\b(?:leader|followers|minority|majority|random)\b/.test(text);
 
 /** Parses `n1,n3` or `!leader`. The result is in cluster order, distinct and never empty. Throws UsageError. */
 export function parseNodeSet(text: string, scope: NodeSelectionContext): readonly NodeId[] {
@@ -139,10 +145,8 @@ function evaluateWord(name: string, scope: NodeSelectionContext, ids: readonly N
       return ids;
     case 'leader':
       return [leaderOf(scope)];
-    case 'followers': {
-      const { leader } = scope.status;
-      return ids.filter((id) => id !== leader);
-    }
+    case 'followers':
+      return scope.isForFault ? followersOfLastLeader(scope.status) : ids.filter((id) => id !== scope.status.leader);
     case 'minority':
       return minority(scope);
     case 'majority': {
@@ -169,6 +173,21 @@ function suggestNode(name: string, ids: readonly NodeId[]): string {
 function leaderOf({ status }: NodeSelectionContext): NodeId {
   if (status.leader === null) throw new UsageError('there is no leader now', { next: 'name a node, or wait for an election' });
   return status.leader;
+}
+
+/** If the last leader is unknown, it is most likely a node that does not answer. */
+function followersOfLastLeader(cluster: ClusterStatus): readonly NodeId[] {
+  const last = findLastLeader(cluster);
+  return cluster.nodes.filter((node) => (last === null ? isReporting(node) : node.id !== last)).map(({ id }) => id);
+}
+
+function findLastLeader({ leader, nodes, term }: ClusterStatus): NodeId | null {
+  const statuses = nodes.flatMap(({ status }) => status ?? []).sort((one, other) => other.term - one.term);
+  // A leader that is cut off keeps its role for a while after it has been replaced.
+  if (leader !== null && !statuses.some((status) => status.id === leader && status.term < term)) return leader;
+  // An entry of a later term shows that another node has led since.
+  const ledTerm = Math.max(...statuses.map(({ lastTerm }) => lastTerm));
+  return statuses.find((status) => status.leader !== null && status.term >= ledTerm)?.leader ?? null;
 }
 
 function minority({ status: cluster }: NodeSelectionContext): readonly NodeId[] {

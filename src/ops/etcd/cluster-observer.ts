@@ -44,6 +44,7 @@ export type EtcdMemberProcessFinder = (node: NodeId) => Promise<Pick<ObservedNod
 export interface EtcdClusterObserverOptions {
   readonly name: string;
   readonly dir: string | null;
+  readonly electionMs?: number | undefined;
   readonly caller: EtcdCaller;
   readonly findProcess: EtcdMemberProcessFinder | null;
   readonly timers?: EtcdMonitorTimers;
@@ -81,8 +82,8 @@ export class EtcdClusterObserver {
   constructor(options: EtcdClusterObserverOptions) {
     this.#options = options;
     this.#timers = options.timers ?? ETCD_MONITOR_SYSTEM_TIMERS;
-    const { caller, dir, name } = options;
-    this.store = new ClusterStatusStore({ name, dir, nodes: caller.members });
+    const { caller, dir, electionMs, name } = options;
+    this.store = new ClusterStatusStore({ name, dir, electionMs, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
     if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
     if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });

@@ -99,8 +99,7 @@ export class EtcdDriver implements ClusterDriver {
     if (watch && local !== null) this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
   }
 
-  /** Reads the process states and the active faults of the etcd members on this machine. Sends no request to a member. */
-  async poll(): Promise<void> {
+  readonly poll = async (): Promise<void> => {
     const { findProcess, local } = this.#options;
     if (local === null || findProcess === null) return;
     const revived = (wasMissing: boolean): string | null =>
@@ -114,7 +113,7 @@ export class EtcdDriver implements ClusterDriver {
     ]);
     store.updateFaults(faults);
     for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
-  }
+  };
 
   readonly ownsNodes = (): boolean => this.#options.local?.ownsNodes ?? false;
 

@@ -133,7 +133,7 @@ export async function openLocalEtcdCluster(
     const found = await findNodeProcess(dir, id);
     return { ...found, exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined };
   };
-  const driver = new EtcdDriver({ name: file.name, dir, caller, findProcess, local, watch });
+  const driver = new EtcdDriver({ name: file.name, dir, electionMs: file.options.electionMs, caller, findProcess, local, watch });
   await driver.poll();
   return driver;
 }

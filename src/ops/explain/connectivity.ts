@@ -13,6 +13,7 @@ import { operationsBlockedBy } from '../../store/fault/node-fault-effect.ts';
 import { isFork } from '../../store/replica/state-comparison.ts';
 import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import { listVoters } from '../cluster/voters.ts';
 
 /** Which nodes run, and which directed links (`from>to`) lose every message. */
 export interface ClusterConnectivity {
@@ -37,17 +38,8 @@ export const isDetached = (node: ObservedNode): boolean => isOutdated(node) || n
 /** Whether a node counts for a commit, as other diverged nodes do (docs/decisions/0010-divergence.md). */
 export const canReplicate = (node: ObservedNode): boolean => isUp(node) && !isDetached(node);
 
-/** Returns the nodes that can vote, according to the leader's configuration; without a leader, all but the learners. */
-export function listVoters({ leader, nodes }: ClusterStatus): readonly NodeId[] {
-  const ids = nodes.map(({ id }) => id);
-  const voters = nodes.find(({ id }) => id === leader)?.status?.configuration.voters;
-  if (voters !== undefined) return ids.filter((id) => voters.includes(id));
-  const statuses = nodes.flatMap(({ status }) => status ?? []);
-  const [newest] = statuses.sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
-  const isLearner = ({ id, status }: ObservedNode): boolean =>
-    status === null ? newest?.configuration.learners.includes(id) === true : status.role === 'learner';
-  return nodes.filter((node) => !isLearner(node)).map(({ id }) => id);
-}
+// The console may not import it from the drivers' folder.
+export { listVoters };
 
 /** Cached for each list of faults, since the console asks for the connectivity several times a frame. */
 const KNOWN = new WeakMap<readonly ActiveFault[], { readonly nodes: string; readonly connectivity: ClusterConnectivity }>();

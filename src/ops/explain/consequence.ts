@@ -1,7 +1,6 @@
 /** Predicts the effect of an action before it is executed. Pure, so it can run on every key press. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { LIMITS } from '../../base/limits.ts';
 import { majority } from '../../base/majority.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
@@ -21,7 +20,7 @@ import {
 } from './connectivity.ts';
 import { predictEtcdDatabaseAction } from './database-consequence.ts';
 import { withObservedTroubles } from './diagnosis/margin.ts';
-import { forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
+import { electionMsOf, forecastImpact, formatElectionForecast, noticeOf } from './forecast.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault } from './link-rule.ts';
 import { predictMemberChange } from './member-consequence.ts';
 
@@ -375,8 +374,9 @@ function list(ids: readonly NodeId[]): string {
   return ids.join(', ');
 }
 
-function describeNodeStallEffect({ leader }: ClusterStatus, { nodes, stallMs }: ClusterAction & { type: 'stall' }): string {
+function describeNodeStallEffect(status: ClusterStatus, { nodes, stallMs }: ClusterAction & { type: 'stall' }): string {
+  const { leader } = status;
   const blocked = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} blocked for ${formatDuration(stallMs)}`;
-  const election = leader !== null && nodes.includes(leader) && stallMs >= LIMITS.electionMs;
+  const election = leader !== null && nodes.includes(leader) && stallMs >= electionMsOf(status);
   return election ? `${leader} leads: an election follows; ${blocked}` : blocked;
 }

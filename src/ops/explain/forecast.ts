@@ -37,18 +37,31 @@ export interface FaultForecast {
 }
 
 /**
- * Upper bound for an election in milliseconds, by how the loss of the leader is detected. A closed connection is
+ * Upper bound for an election in election timeouts, by how the loss of the leader is detected. A closed connection is
  * detected immediately, missing heartbeats after at most two election timeouts. A leader with a hung disk steps down after
  * two, and only then do the followers wait for theirs. Each bound includes time for the votes.
  */
-const WITHIN_MS: Readonly<Record<LeaderLossDetectionCause, number>> = {
-  closed: LIMITS.electionMs,
-  silence: 3 * LIMITS.electionMs,
-  disk: 7 * LIMITS.electionMs,
-};
+const WITHIN_TIMEOUTS: Readonly<Record<LeaderLossDetectionCause, number>> = { closed: 1, silence: 3, disk: 7 };
 
-/** By default etcd waits up to 2 s, however the leader is lost, and as long again after a split vote. Polling adds 1 s. */
-const ETCD_WITHIN_MS = 5_000;
+/** etcd waits up to two timeouts, however the leader is lost, and as long again after a split vote. */
+const ETCD_WITHIN_TIMEOUTS = 4;
+const ETCD_ELECTION_MS = 1_000;
+const ETCD_POLL_MS = 1_000;
+
+/** The longest election timeout that is set for a voter, without its random part. */
+export function electionMsOf(cluster: ClusterStatus): number {
+  if (!doesClusterReportLogEntries(cluster)) return cluster.electionMs ?? ETCD_ELECTION_MS;
+  const voters = listVoters(cluster);
+  const statuses = cluster.nodes.flatMap(({ id, status }) => (voters.includes(id) ? (status ?? []) : []));
+  return Math.max(0, ...statuses.map(({ settings }) => settings?.electionMs ?? LIMITS.electionMs)) || LIMITS.electionMs;
+}
+
+/** The votes take no less time with a timeout below the default, so the bound does not shrink with it. */
+function electionBoundMs(cluster: ClusterStatus, notice: LeaderLossDetectionCause): number {
+  return doesClusterReportLogEntries(cluster)
+    ? WITHIN_TIMEOUTS[notice] * Math.max(electionMsOf(cluster), LIMITS.electionMs)
+    : ETCD_WITHIN_TIMEOUTS * Math.max(electionMsOf(cluster), ETCD_ELECTION_MS) + ETCD_POLL_MS;
+}
 
 /** A follower this close counts as having all committed entries: statuses of different times show a small lag. */
 const CLOSE_ENTRIES = 1_000;
@@ -78,7 +91,7 @@ export function forecastImpact(
     leader,
     lost,
     winners: [],
-    withinMs: doesClusterReportLogEntries(status) ? WITHIN_MS[notice] : ETCD_WITHIN_MS,
+    withinMs: electionBoundMs(status, notice),
   };
   if (maxVotersReachableByLeader(after) < quorum)
     return { ...forecast, election: false, writes: maxVotersReachableByLeader(before) < quorum ? 'stay stopped' : 'stop' };

@@ -7,6 +7,7 @@ import { explainMissingCapability } from '../cluster/missing-capability.ts';
 import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
+import { refreshFor } from '../commands/fresh-status.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
 import { prepareCommandAt, splitTargetNode } from '../commands/keys/send-to-node.ts';
 import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
@@ -29,10 +30,36 @@ export type CommandPreparationResult =
   | { readonly ok: true; readonly command: PreparedCommand }
   | { readonly ok: false; readonly problem: CommandResult };
 
-/** Parses a command line of the shell without running it. An empty line, or one that begins with `#`, does nothing. */
+/** A parsed line whose nodes are not chosen yet. */
+interface ParsedLine<Prepared = CommandPreparationResult> {
+  readonly refresh?: () => Promise<void>;
+  readonly prepare: () => Prepared;
+}
+
+/** Prepares a line with the status that the driver has, for a caller that keeps it current. */
 export function parseShellLineToCommand(line: string, context: CommandContext): CommandPreparationResult {
+  return parseLine(line, context).prepare();
+}
+
+/** Prepares a line, after refreshing the status if its command needs that. */
+export async function prepareShellLine(line: string, context: CommandContext): Promise<CommandPreparationResult> {
+  const { refresh, prepare } = parseLine(line, context);
+  try {
+    await refresh?.();
+  } catch (error) {
+    return { ok: false, problem: errorResult(line, error) };
+  }
+  return prepare();
+}
+
+/** An empty line, or one that begins with `#`, does nothing. */
+function parseLine(line: string, context: CommandContext): ParsedLine {
   const { surface = 'shell' } = context;
   let format = context.output?.format();
+  const refuse = (error: unknown): CommandPreparationResult => {
+    const problem = errorResult(line, withNextStep(error, adviseHelp(line, surface)));
+    return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
+  };
   try {
     const words = splitCommandLine(line);
     const [first] = words;
@@ -41,18 +68,25 @@ export function parseShellLineToCommand(line: string, context: CommandContext): 
     if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs, context));
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
-    return { ok: true, command: prepareWords(typed, specs, context) };
+    const parsed = parseWords(typed, specs, context);
+    const prepare = (): CommandPreparationResult => {
+      try {
+        return { ok: true, command: parsed.prepare() };
+      } catch (error) {
+        return refuse(error);
+      }
+    };
+    return { ...parsed, prepare };
   } catch (error) {
-    const problem = errorResult(line, withNextStep(error, adviseHelp(line, surface)));
-    return { ok: false, problem: format === 'json' ? asJsonLine(problem) : problem };
+    return { prepare: () => refuse(error) };
   }
 }
 
-function prepareWords(
+function parseWords(
   { words, format }: ReturnType<typeof extractOutputFormatFlag>,
   specs: readonly CommandSpec[],
   base: CommandContext,
-): PreparedCommand {
+): ParsedLine<PreparedCommand> {
   const repeated = parseRepeatCount(words);
   const { node, typed } = splitTargetNode(repeated?.rest ?? words);
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, base), specs);
@@ -62,14 +96,20 @@ function prepareWords(
   const emit = createResultEmitter(base.emit, format);
   const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
   const args = parseCommandArguments(spec, rest);
-  const once = node === null ? prepareCommand(spec, args, context) : prepareCommandAt(node, spec, args, context);
-  if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
-  const runAll = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
-  return {
-    ...once,
-    run: async () =>
-      applyOutputFormat(withNotice(await runAll(), differenceNotice(typed)), spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format),
+  const prepare = (): PreparedCommand => {
+    const once = node === null ? prepareCommand(spec, args, context) : prepareCommandAt(node, spec, args, context);
+    if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
+    const runAll = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
+    return {
+      ...once,
+      run: async () =>
+        applyOutputFormat(
+          withNotice(await runAll(), differenceNotice(typed)),
+          spec === OUTPUT_FORMAT_COMMAND ? 'simple' : format,
+        ),
+    };
   };
+  return { refresh: () => refreshFor(spec, args, context.driver, node), prepare };
 }
 
 /** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
@@ -88,7 +128,7 @@ function adviseHelp(line: string, surface: CommandSurface): string {
 
 /** Runs a command line of the shell without asking for confirmation. For scripts. */
 export async function runShellLine(line: string, context: CommandContext): Promise<CommandResult> {
-  const prepared = parseShellLineToCommand(line, context);
+  const prepared = await prepareShellLine(line, context);
   return prepared.ok ? prepared.command.run() : prepared.problem;
 }
 
@@ -152,8 +192,8 @@ function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSp
   return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };
 }
 
-function fixedCommand(result: CommandResult): CommandPreparationResult {
-  return { ok: true, command: fixedResult(result) };
+function fixedCommand(result: CommandResult): ParsedLine {
+  return { prepare: () => ({ ok: true, command: fixedResult(result) }) };
 }
 
 function errorResult(line: string, error: unknown): CommandResult {

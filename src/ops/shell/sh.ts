@@ -17,9 +17,6 @@ import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
 
-/** Commands that may change the leader or the state of nodes. */
-const CHANGES_STATUS = /^\s*(fault|kill|restart|pause|resume|transfer|elect|heal|undo)/;
-
 export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
   const { io, globals, flags } = invocation;
   const lines = flags.command;
@@ -82,7 +79,6 @@ async function runScript(
       if (result.lines.length === 0 && result.json === null) continue;
       const code = await printCommandResult(io, globals, withFinalNewline(result));
       if (exit === 0) exit = code;
-      if (result.json !== null && CHANGES_STATUS.test(line)) await driver.refresh(1_000);
     }
     return interrupt.signal.aborted && exit === 0 ? 1 : exit;
   } finally {

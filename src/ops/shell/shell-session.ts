@@ -27,7 +27,7 @@ import {
 } from './line-editor.ts';
 import { LineHistory } from './line-history.ts';
 import { describeSkipped, listCommands, splitCommands, stopsCommandList } from './pasted-text.ts';
-import { parseShellLineToCommand } from './run-line.ts';
+import { prepareShellLine } from './run-line.ts';
 import {
   arrangeWordsInColumns,
   fitLineAroundCursor,
@@ -244,7 +244,7 @@ export class ShellSession {
         journal: this.#journal,
         editor: this.#editor,
       };
-      const prepared = parseShellLineToCommand(text, context);
+      const prepared = await prepareShellLine(text, context);
       if (!prepared.ok) {
         this.#show(prepared.problem);
         return false;

@@ -5,6 +5,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClientFaultAction, isClientFaultAction, NO_CLIENT_FAULTS } from '../../../store/fault/client-faults.ts';
 import {
   buildFaultRules,
@@ -197,11 +198,11 @@ export class FaultController {
   }
 
   /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
-  rot(action: LogCorruptionFaultAction): Promise<ClusterActionResult> {
+  rot(action: LogCorruptionFaultAction, voters: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.();
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
-      if (!this.#host.isLenient) refuseMajority(rotten, this.#nodes.length, action.force);
+      if (!this.#host.isLenient) refuseMajority(rotten, voters, action.force);
       await this.#host.write({
         ...removeNodesFromLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
@@ -329,10 +330,11 @@ function describeFaults(
   return label === text ? { text } : { text, label };
 }
 
-function refuseMajority(rotten: readonly NodeId[], count: number, force: boolean): void {
+function refuseMajority(damaged: readonly NodeId[], voters: readonly NodeId[], force: boolean): void {
+  const [rotten, count] = [damaged.filter((node) => voters.includes(node)), voters.length];
   if (force || rotten.length <= count - majority(count)) return;
   throw new ClusterError(
-    `Together with earlier faults, this would damage ${rotten.length} of ${count} nodes (${rotten.join(', ')}), and acknowledged writes could be lost. Keep a majority undamaged, or add --force.`,
+    `Together with earlier faults, this would damage ${rotten.length} of ${formatCountWithNoun(count, 'voter')} (${rotten.join(', ')}), and acknowledged writes could be lost. Keep a majority undamaged, or add --force.`,
   );
 }
 

@@ -5,6 +5,8 @@ import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { fsyncDir } from '../../../base/file-system.ts';
 import { majority } from '../../../base/majority.ts';
+import { clamp } from '../../../base/numbers.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import { throwIfInterrupted } from '../action-handlers.ts';
@@ -30,6 +32,7 @@ export interface RefillOptions {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly client: ClusterClient;
+  readonly voters: readonly NodeId[];
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -64,22 +67,22 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
   return { text: `refilled ${node} from ${leader}; its old data ${oldData}`, fault: null };
 }
 
-/** Waits until a majority without this node has all committed entries; in a cluster of two, the other node. */
-async function waitForOtherNodes({ file, client, signal }: RefillOptions, node: NodeId): Promise<void> {
-  const count = file.nodes.length;
-  const needed = Math.min(count - 1, majority(count));
+/** Waits until a majority of the voters, without this node, has all committed entries; of two voters, the other one. */
+async function waitForOtherNodes({ file, client, signal, voters }: RefillOptions, node: NodeId): Promise<void> {
+  const others = voters.filter((id) => id !== node);
+  const needed = clamp(others.length, 1, majority(voters.length));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
   for (;;) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const leader = leaderOf(statuses);
-    const level = leader === null ? [] : statuses.filter((status) => status.id !== node && isCaughtUp(status, leader));
+    const level = leader === null ? [] : statuses.filter((status) => others.includes(status.id) && isCaughtUp(status, leader));
     if (level.length >= needed) return;
     throwIfInterrupted(signal);
     if (performance.now() > giveUpAt) {
       const have =
         level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
       throw new ClusterError(
-        `Nothing was changed: ${needed} nodes other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others or wait until they have caught up.`,
+        `Nothing was changed: ${formatCountWithNoun(needed, 'voter')} other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others or wait until they have caught up.`,
       );
     }
     await sleep(POLL_MS);

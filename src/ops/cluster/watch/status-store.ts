@@ -8,6 +8,7 @@ export interface ClusterNameAndNodes {
   readonly dir: string | null;
   readonly operatorDir?: string | undefined;
   readonly deployment?: ClusterStatus['deployment'];
+  readonly electionMs?: number | undefined;
   readonly expectedLife?: string;
   readonly limitedToken?: NamedRules;
   readonly nodes: readonly { readonly id: NodeId; readonly url: string }[];

@@ -36,8 +36,10 @@ export const CLIENTS_COMMAND = defineCommand({
   summary: 'List the clients of each node, with their calls, watches and leases.',
   examples: ['clients'],
   effect: 'reads',
-  run: async ({ driver }) => {
+  run: async ({ driver, surface = 'shell' }) => {
     if (driver.clients === undefined) throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
+    // The number of leases comes from the status, which in a script may be old.
+    if (surface === 'shell') await driver.refresh(1_000);
     const list = await driver.clients();
     const columns = ['CLIENT', 'NODE', 'PORT', 'CONNECTIONS', 'CALLS/S', 'CALLS', 'ERRORS', 'WATCHES', 'LEASES'];
     const rows = list.clients.map((each) => [

@@ -117,7 +117,7 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   const voters = listVoters(status);
   const nodes = status.nodes.map((node) => ({
     id: node.id,
-    role: roleOf(status, node),
+    role: voters.includes(node.id) ? 'voter' : roleOfNonVoter(status, node),
     state: node.state,
     unknown: node.unknown ?? null,
     pid: node.pid,
@@ -157,8 +157,7 @@ function stateOf(node: ObservedNode): string {
   return (node.status && whyNotServing(node.status)) ?? node.state;
 }
 
-function roleOf({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'voter' | 'learner' | 'leaving' {
+function roleOfNonVoter({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'learner' | 'leaving' {
   const configuration = nodes.find((node) => node.id === leader)?.status?.configuration;
-  if (configuration === undefined || configuration.voters.includes(id)) return 'voter';
-  return configuration.learners.includes(id) ? 'learner' : 'leaving';
+  return configuration === undefined || configuration.learners.includes(id) ? 'learner' : 'leaving';
 }

@@ -13,7 +13,7 @@ import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts'
 import { MAX_CLIENT_NAME_LENGTH, MAX_FAULT_PREFIX_LENGTH } from '../../../store/fault/plan-limits.ts';
 import { MAX_FAULT_COMMAND_LENGTH } from '../../cluster/faults/active-fault.ts';
 import type { CommandContext } from '../command.ts';
-import { nodeScope } from '../common-args.ts';
+import { faultScope } from '../common-args.ts';
 import { parseNodeSet } from '../node-set.ts';
 
 /** The longest delay that a node accepts in a rule. */
@@ -90,5 +90,5 @@ function parseScope(context: CommandContext, clients: string, nodes: string): Pi
     throw new UsageError(`"${clients}" names no client`, {
       next: 'write clients, or client:NAME with a name that the command clients lists',
     });
-  return { ...end, nodes: parseNodeSet(nodes, nodeScope(context)) };
+  return { ...end, nodes: parseNodeSet(nodes, faultScope(context)) };
 }

@@ -22,7 +22,7 @@ import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
-import { FAULT_FLAGS, getRequiredArgument, nodeScope } from '../common-args.ts';
+import { FAULT_FLAGS, faultScope, getRequiredArgument, nodeScope } from '../common-args.ts';
 import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
 import { NODE_SELECTOR_KEYWORDS, parseNodeSet, parsePartitionGroups } from '../node-set.ts';
 import { CLIENT_WORDS, parseClientLink, parseLoseReply } from './client-actions.ts';
@@ -55,13 +55,17 @@ function defineNodeSetFault(kind: 'kill' | 'pause' | 'isolate'): CommandSpec {
   }));
 }
 
-function parseTargetNodes(context: CommandContext, args: CommandArgs): ReturnType<typeof parseNodeSet> {
+function parseTargetNodes(
+  context: CommandContext,
+  args: CommandArgs,
+  scope = faultScope(context),
+): ReturnType<typeof parseNodeSet> {
   const text = args.values.get('nodes');
-  if (text !== undefined) return parseNodeSet(text, nodeScope(context));
+  if (text !== undefined) return parseNodeSet(text, scope);
   if (context.marked.length === 0 && context.cursor === null) {
     throw new UsageError('which nodes?', { next: 'name them: n2, n1,n3, leader, followers, random, minority, all' });
   }
-  return parseNodeSet('marked', nodeScope(context));
+  return parseNodeSet('marked', scope);
 }
 
 const FROM: CommandParamSpec = {
@@ -87,7 +91,7 @@ const restart = defineFault(
     examples: ['restart n2', 'restart all'],
     needs: 'process-faults',
   },
-  (context, args) => ({ type: 'restart', nodes: parseTargetNodes(context, args) }),
+  (context, args) => ({ type: 'restart', nodes: parseTargetNodes(context, args, nodeScope(context)) }),
 );
 
 const pause = defineNodeSetFault('pause');
@@ -100,7 +104,7 @@ const resume = defineFault(
     examples: ['resume n3', 'resume all'],
     needs: 'process-faults',
   },
-  (context, args) => ({ type: 'resume', nodes: parseTargetNodes(context, args) }),
+  (context, args) => ({ type: 'resume', nodes: parseTargetNodes(context, args, nodeScope(context)) }),
 );
 
 const isolate = defineNodeSetFault('isolate');
@@ -121,7 +125,7 @@ const partition = defineFault(
   },
   (context, args) => ({
     type: 'partition',
-    groups: parsePartitionGroups(args.rest.join(' '), nodeScope(context)),
+    groups: parsePartitionGroups(args.rest.join(' '), faultScope(context)),
     forMs: args.flags.for,
   }),
 );
@@ -359,7 +363,7 @@ function linkAction(
 function parseLinkEnd(context: CommandContext, text: string): NodeId {
   let nodes: readonly NodeId[];
   try {
-    nodes = parseNodeSet(text, nodeScope(context));
+    nodes = parseNodeSet(text, faultScope(context));
   } catch (error) {
     const mayBeClient =
       context.driver.actionGroups?.includes('client-faults') && !NODE_SELECTOR_KEYWORDS.has(text) && /^[\w.@-]+$/.test(text);
