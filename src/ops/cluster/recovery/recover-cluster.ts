@@ -8,6 +8,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { rename } from '../../../base/file-system.ts';
+import type { TypedFlags } from '../../../base/text/advised-line.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { expandVariables } from '../../../store/node/config/config-variables.ts';
@@ -18,6 +19,7 @@ import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths, fsyncClusterDir, writeClusterConfig, writeNodeConfigs } from '../files/directory.ts';
 import { type ClusterConfig, parseJsonFileOrThrow } from '../files/file-schemas.ts';
+import { clusterFlagsOfFolder } from '../files/home.ts';
 import { fileStamp, replacePrivateFile } from '../files/private-files.ts';
 import { withNodeDataLocked } from '../launch/idle-data.ts';
 import { losesNothing } from './plan.ts';
@@ -57,6 +59,8 @@ interface Target {
   /** The data folder of each member of the new cluster. */
   readonly dataDirs: ReadonlyMap<string, string>;
   readonly oldMembers: readonly string[];
+  /** They select a local cluster in an advised line. */
+  readonly clusterFlags?: TypedFlags;
   /** Files that stay in place if they are inside a data folder. */
   readonly spared: readonly string[];
   whileLocked(work: () => Promise<RecoveryResult>): Promise<RecoveryResult>;
@@ -70,6 +74,7 @@ export function recoverCluster(dir: string, config: ClusterConfig, confirm: Conf
   return recover(confirm, {
     dataDirs: new Map(ids.map((id) => [id, clusterFilePaths.data(dir, id)])),
     oldMembers: ids,
+    clusterFlags: clusterFlagsOfFolder(dir),
     spared: [],
     whileLocked: (work) => withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, work)),
     configure: async ({ clusterId }) => {
@@ -156,7 +161,7 @@ export async function recoverNode(
 async function recover(confirm: Confirm, target: Target): Promise<RecoveryResult | null> {
   const interrupted = await readJournal([...target.dataDirs.values()]);
   if (interrupted !== null) return target.whileLocked(() => finish(target, JSON.parse(interrupted)));
-  const plan = await planFromFolders(target.dataDirs, target.oldMembers);
+  const plan = await planFromFolders(target.dataDirs, target.oldMembers, target.clusterFlags);
   if (!(await confirm(plan))) return null;
   return target.whileLocked(async () => finish(target, await writeDrafts(target, plan)));
 }

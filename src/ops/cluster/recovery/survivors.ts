@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { asLogIndex, asNodeId, type LogIndex } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { KvMachine } from '../../../store/kv/machine.ts';
 import { type CommittedLog, cutAfter, extend } from '../../../store/net/peers/lineage.ts';
 import { readLineage, readOwnDisk } from '../../../store/node/data/disk-files.ts';
@@ -34,7 +35,11 @@ export interface FolderPlan extends RecoveryPlan {
  * `members` are the original members. Throws a ClusterError if a node is running, if no disk survived, if two disks conflict, or
  * if a majority survived.
  */
-export async function planFromFolders(dirs: ReadonlyMap<string, string>, members: readonly string[]): Promise<FolderPlan> {
+export async function planFromFolders(
+  dirs: ReadonlyMap<string, string>,
+  members: readonly string[],
+  clusterFlags: TypedFlags = {},
+): Promise<FolderPlan> {
   const nodes: SurvivingNodeData[] = [];
   const disks: DiskFacts[] = [];
   // Only one folder is in memory at a time, since each may need as much as a node.
@@ -47,7 +52,9 @@ export async function planFromFolders(dirs: ReadonlyMap<string, string>, members
   const { best } = plan;
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
-    throw new ClusterError(`No disk has any data left. Restore a backup: raftkv-tui restore FILE${problems.join('')}`);
+    throw new ClusterError(
+      `No disk has any data left. Restore a backup: ${formatLine('argv', 'restore FILE', [], clusterFlags)}${problems.join('')}`,
+    );
   }
   return { ...plan, best, nodes, source: await readStoppedNodeData(dirs.get(best.id) ?? '') };
 }

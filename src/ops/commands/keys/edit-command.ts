@@ -2,6 +2,7 @@
 
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { clusterFlagsOf } from '../advised-command.ts';
 import { type CommandContext, type CommandResult, defineCommand, writtenKey } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
@@ -23,7 +24,7 @@ export const EDIT_COMMAND = defineCommand({
     if (editor === undefined && context.console === undefined)
       throw new UsageError('edit needs a terminal', { next: 'in a script, use put or cas' });
     const { kv } = await driver.kv.get(key, { signal });
-    const problem = findEditProblem(kv?.value ?? '');
+    const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(context));
     if (problem !== null) throw new UsageError(problem);
     if (editor === undefined) return { lines: [], json: null, exit: 0, toEdit: { key, kv, discardsDraft: args.flags.discard } };
     if (args.flags.discard) editor.drafts.delete(key);

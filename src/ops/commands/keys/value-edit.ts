@@ -1,6 +1,7 @@
 /** The text of a value while it is edited, in the console or in the user's editor. */
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import {
   compactJson,
   findCompactLayout,
@@ -28,9 +29,10 @@ export interface ValueEditor {
 }
 
 /** Null if the value can be edited as text. */
-export function findEditProblem(value: string): string | null {
+export function findEditProblem(value: string, clusterFlags: TypedFlags = {}): string | null {
   if (parseKubernetesObjectName(value) !== null) return 'This is a Kubernetes object: change it with kubectl edit.';
-  return isNonUtf8ByteText(value) ? 'This value is not text. In a terminal: raftkv-tui put KEY - < FILE' : null;
+  if (!isNonUtf8ByteText(value)) return null;
+  return `This value is not text. In a terminal: ${formatLine('argv', 'put', ['KEY', '-'], clusterFlags)} < FILE`;
 }
 
 export function beginDraft(base: KeyValue | null): Draft {
