@@ -1,0 +1,52 @@
+/** Repeats each recipe of the client's guide on one client, as a service would, and checks that it leaves nothing behind. */
+import { compileFunction } from 'node:vm';
+import { expect, it } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
+import { hasRetry, RaftKvClient } from '../../src/cli/client-library.ts';
+import { SIM_TOKENS } from '../../src/lab/sim/machine/host.ts';
+import { searchSize } from '../support/search-size.ts';
+import { clientMachine, runTest, simCluster } from '../support/sim-cluster.ts';
+import { readPage } from './pages.ts';
+
+const REPETITIONS = searchSize(10_000, 10);
+const SET_UP = /^(?:import .*|const client = await .*|await client\.end\(\);|client\.close\(\);)$/gm;
+const RECIPES = [...readPage('docs/guides/client.md').matchAll(/^```js.*?\n(.*?)^```/gms)]
+  .map(([, code = '']) => code.replace(SET_UP, '').trim())
+  .filter((code) => !code.includes('new RaftKvClient'))
+  // The text below this recipe says how to end it.
+  .map((code) => (code.includes('client.lease(') ? `${code}\nawait lease.revoke();` : code));
+
+/** Ends a recipe that would run forever. */
+const STOP = new Error('The recipe was stopped.');
+const stop = (): never => {
+  throw STOP;
+};
+const ignore = (): void => {};
+
+it.each(RECIPES.map((code) => [code.split('\n')[0], code]))('stays bounded: %s', { timeout: 600_000 }, async (_, code = '') => {
+  const cluster = simCluster({ nodes: 1, valuesRepeat: true });
+  const { dial, endpoints, runtime } = clientMachine(cluster);
+  const client = new RaftKvClient({ dial, endpoints, runtime, token: SIM_TOKENS.client });
+  const isWatch = code.includes('client.watch(');
+  const scope = { client, hasRetry, setTimeout: stop, console: { log: isWatch ? stop : ignore, error: ignore } };
+  const recipe = compileFunction(`return (async () => {${code}\n})();`, Object.keys(scope));
+  const repeat = async (): Promise<void> => {
+    await client.put('user:ann', '');
+    for (let done = 0; done < REPETITIONS; done += 1) {
+      let hasEnded = false;
+      const ended = recipe(...Object.values(scope)).catch((error: unknown) => {
+        hasEnded = true;
+        expect(error).toBe(STOP);
+      });
+      while (isWatch && !hasEnded) await client.put('config/colour', 'red');
+      await ended;
+    }
+    await client.put('last', '');
+    expect(await client.status(asNodeId('n1'))).toMatchObject({
+      leases: code.includes('grantLease') ? 1 : 0,
+      sessions: 1,
+      watches: { used: 0 },
+    });
+  };
+  await runTest(cluster, repeat, 3_600_000);
+});
