@@ -11,7 +11,7 @@ export const SHORT_PASS = ['test/process/{readme,short-pass}.test.ts', 'test/scr
 export const LONG_SOURCE_TESTS = [
   'test/console/truth.test.ts',
   'test/lab/debug/{exercise,timeline}.test.ts',
-  'test/lab/explore/{rewrites,test-search}.test.ts',
+  'test/lab/explore/{fault-lengths,rewrites,test-search}.test.ts',
   'test/lab/recovery/recovery.test.ts',
   'test/lab/sim/{crash-points,kept-seeds,shrink,simulation}.test.ts',
   'test/ops/backup/live.test.ts',

@@ -1,7 +1,7 @@
 import { formatAge } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults } from '../../lab/explore/faults.ts';
+import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, HOLD_KINDS } from '../../lab/explore/faults.ts';
 import { type Found, Search } from '../../lab/explore/search.ts';
 import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
 import {
@@ -13,7 +13,7 @@ import {
   formatRepeatCommand,
   formatRequests,
 } from './report.ts';
-import { ANY_WRITE, HOLD_KINDS } from './request-injector.ts';
+import { ANY_WRITE } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
 

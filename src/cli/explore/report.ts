@@ -69,7 +69,7 @@ export function describeSkipped({ skipped: { outsidePrefix, repeated } }: TrialR
 }
 
 export function describeOutcome({ exitCode, step, timedOut }: ProcessOutcome, { timeoutMs }: TrialSetting): string {
-  if (timedOut) return `the ${step} did not finish within ${formatDuration(timeoutMs)}`;
+  if (timedOut) return `the ${step} did not finish within ${formatDuration(timeoutMs)} (--timeout)`;
   return exitCode === null ? `the ${step} was ended by a signal` : `the ${step} failed with exit code ${exitCode}`;
 }
 

@@ -7,7 +7,7 @@ import { pause, poll } from '../../base/wait.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import { compactHistory } from '../../lab/explore/compact-history.ts';
 import { FaultSchedule, type HoldOf } from '../../lab/explore/fault-schedule.ts';
-import { type Fault, type FaultKind, kindsAt, type Moment } from '../../lab/explore/faults.ts';
+import { type Fault, HOLD_KINDS, kindsAt, type Moment } from '../../lab/explore/faults.ts';
 import { describeWrite } from '../../store/fault/client-write.ts';
 import { SILENCE_MS } from '../../store/net/clients/client-link.ts';
 import type { HeldCall, HoldVerdict } from '../../store/wire/hold-methods.ts';
@@ -30,7 +30,6 @@ const UNTIL_HEALED_MS = 60_000;
 const EXECUTION_MS = 500;
 /** Further repetitions at a place pass unrecorded, so that a busy loop cannot fill the memory. */
 export const MAX_REPETITIONS = 1_000;
-export const HOLD_KINDS: readonly FaultKind[] = ['pause', 'cut-off'];
 const LEASE_TOO_LONG = `A hold lasts at most ${formatDuration(OUTAGE.maxMs)}, which is less than the lease. Give the test shorter leases.`;
 const NO_OWN_LEASE = `The connection had used no lease, so it was held for only ${formatDuration(OUTAGE.minMs)}.`;
 const WATCH_METHODS = ['watch', 'watch-event', 'observe'];

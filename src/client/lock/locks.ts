@@ -13,7 +13,7 @@ import { warnOfClaimOutage } from '../watch/outage.ts';
 import { type Claim, findPrevious, lossOf, putClaim, retryUntilAborted, waitUntilGone } from './claim.ts';
 import { LeaderWork } from './leader-work.ts';
 
-const DEFAULT_LOCK_TTL_MS = 10_000;
+export const DEFAULT_LOCK_TTL_MS = 10_000;
 /** How long a call that leaves the queue waits for the withdrawal of its claim. That continues in the background. */
 export const WITHDRAW_WAIT_MS = 250;
 

@@ -30,9 +30,12 @@ export interface ExploreOptions {
   readonly signal?: AbortSignal | undefined;
   /** The search ends after this many runs. Default: 5,000, once each kind was tried at each place. */
   readonly maxRuns?: number;
-  /** The virtual time that the test may take. A run with faults may take this much longer. Default 60,000. */
+  /** The virtual time that the test may take. After a fault, it gets this much more, plus its longest lease. Default 60,000. */
   readonly timeoutMs?: number;
-  /** The length of a pause or a cut-off. Default: at least 6 s, and past the program's leases and the timers of the run. */
+  /**
+   * The length of every pause and cut-off. It also keeps outages at 90 s. Default: at least 6 s, and stretched past leases and
+   * timers.
+   */
   readonly outageMs?: number;
   /** Where to save a failure for `raftkv-tui debug`; false saves none. Default: a new temporary file. */
   readonly file?: string | false;

@@ -24,6 +24,7 @@ export function listPlaces(places: readonly string[]): string {
 /** The table of places and kinds of fault, with what the search has found for each pair. */
 export class Coverage {
   readonly #places = new Map<string, Partial<Record<FaultKind, Mark>>>();
+  readonly #internalPlaces = new Set<string>();
 
   get places(): readonly PlaceCoverage[] {
     return [...this.#places].map(([place, faults]) => ({ place, faults }));
@@ -36,14 +37,20 @@ export class Coverage {
     });
   }
 
-  note({ place, fault: { kind } }: Opening, mark: Mark): void {
+  /** Leaves out the client's internal requests, which a user cannot find in the program. */
+  get untriedInProgram(): Coverage['untried'] {
+    return this.untried.filter(({ place }) => !this.#internalPlaces.has(place));
+  }
+
+  note({ place, fault: { kind }, isInternal }: Opening, mark: Mark): void {
+    if (isInternal === true) this.#internalPlaces.add(place);
     const faults = this.#places.get(place) ?? {};
     this.#places.set(place, faults);
     if (MARKS.indexOf(mark) >= MARKS.indexOf(faults[kind] ?? 'untried')) faults[kind] = mark;
   }
 
   describeUntried(): readonly string[] {
-    const lines = this.untried.map(({ place, kinds }) => `  ${place}: ${kinds.join(', ')}`);
+    const lines = this.untriedInProgram.map(({ place, kinds }) => `  ${place}: ${kinds.join(', ')}`);
     const more = lines.splice(MAX_NAMED_PLACES).length;
     if (more > 0) lines.push(`  and those at ${formatCountWithNoun(more, 'more place')}`);
     return lines.length === 0 ? [] : ['These faults were never tried:', ...lines];

@@ -9,7 +9,7 @@ import { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 import type { SpawnOptions, WorldOf } from './api.ts';
 import { describeError } from './call-text.ts';
-import { FaultInjector, RESTART_MS } from './fault-injector.ts';
+import { FaultInjector, RESTART_MS, type StruckLength } from './fault-injector.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { type Fault, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { currentProgram, replaceGlobals } from './globals.ts';
@@ -19,6 +19,7 @@ import { isolateProcessState } from './process-state.ts';
 import { type CreateClient, Program, type ProgramHost } from './program.ts';
 import { watchRealIo } from './real-io.ts';
 import { RejectionCatcher } from './rejection-catcher.ts';
+import { RunLeases } from './run-leases.ts';
 import { sourceLineOf } from './source-line.ts';
 import { isErrorOfStore } from './store-errors.ts';
 
@@ -38,7 +39,7 @@ const FOREVER = { ms: 30_000, calls: 200 };
 export const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
 const STORE = 'store';
-const TOO_MANY_CALLS = `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`;
+export const TOO_MANY_CALLS = `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`;
 
 type ProgramHooks = Pick<ProgramHost, 'faults' | 'onError' | 'onCrash' | 'onExit' | 'defaultDeadlineMs' | 'isService'>;
 
@@ -59,6 +60,8 @@ export interface RunResult extends Journal {
   readonly schedule: FaultSchedule;
   readonly failure: RunFailure | null;
   readonly elapsedMs: number;
+  readonly faultLengths: readonly StruckLength[];
+  readonly shortestUnrenewedLeaseMs: number;
   /** The programs whose `main` had not returned when the run ended. */
   readonly unfinished: readonly string[];
   /** The programs that have made calls after their `main` had returned, and are not marked as services. */
@@ -88,6 +91,7 @@ export class ExploreRun {
   readonly #injector: FaultInjector;
   readonly #journal: Journal = { rows: [], commands: [] };
   readonly #schedule: FaultSchedule;
+  readonly #leases = new RunLeases();
   /** The newest process of each name. */
   readonly #programs = new Map<string, Program>();
   /** The earlier processes of the programs that were started again. */
@@ -131,6 +135,7 @@ export class ExploreRun {
       schedule: this.#schedule,
       programs,
       outageMs,
+      leases: this.#leases,
       longestWaitMs: () =>
         Math.max(this.#testWaitMs ?? 0, ...[...this.#replaced, ...programs()].map(({ timers }) => timers.longestFiredMs)),
       journal: this.#journal,
@@ -156,8 +161,8 @@ export class ExploreRun {
       this.#startTest();
       const isOver = (): boolean => {
         // A backoff that has grown during a long fault needs as long again.
-        const timeoutMs = this.#setting.timeoutMs + this.#resizedMs;
-        if (queue.now > Math.max(this.#startedAt, this.#injector.quietAt) + timeoutMs) this.#giveUp(timeoutMs);
+        const timeoutMs = this.#setting.timeoutMs + Math.max(this.#resizedMs, this.#leaseWaitMs);
+        if (this.#quietMs > timeoutMs) this.#giveUp(timeoutMs);
         return this.#isOver;
       };
       await queue.advance(Number.POSITIVE_INFINITY, isOver, rejections.settle);
@@ -170,6 +175,8 @@ export class ExploreRun {
         schedule: this.#schedule,
         failure: this.#failure ?? this.#findMirrorError() ?? this.#findRealIo(),
         elapsedMs: queue.now - this.#startedAt,
+        faultLengths: this.#injector.lengths,
+        shortestUnrenewedLeaseMs: this.#leases.shortestUnrenewedMs,
         unfinished: unfinished.map(({ name }) => name),
         spared: [...this.#injector.spared],
         idle: [...this.#programs.keys()].filter((name) => name !== TEST && !this.#injector.targets.has(name)),
@@ -211,6 +218,15 @@ export class ExploreRun {
 
   #hasMetFault(): boolean {
     return this.#schedule.hits.length > 0;
+  }
+
+  /** The time since the end of the last fault, or since the start if there was none. */
+  get #quietMs(): number {
+    return this.#cluster.queue.now - Math.max(this.#startedAt, this.#injector.quietAt);
+  }
+
+  get #leaseWaitMs(): number {
+    return this.#hasMetFault() ? this.#leases.longestWaitMs : 0;
   }
 
   #startTest(): void {
@@ -295,6 +311,7 @@ export class ExploreRun {
   #createProgram(name: string, hooks: ProgramHooks): Program {
     const program = new Program(name, {
       ...hooks,
+      leases: this.#leases,
       cluster: this.#cluster,
       // A program that is started again draws other numbers, as a new process would.
       random: this.#random.fork(`program ${name} after call ${this.#callCounts.get(name) ?? 0}`),
@@ -351,11 +368,14 @@ export class ExploreRun {
     if (failure?.type === 'error') this.#failure = this.#findRealIo() ?? failure;
   }
 
-  /** A right program that polls can reach the limit during a long fault. */
+  /** A right program that polls can reach the limit during a long fault, or while it waits for a long lease. */
   #endAtCallLimit(): void {
     if (this.#isOver) return;
-    if (this.#resizedMs > 0) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS });
-    this.#end(this.#resizedMs > 0 ? null : { type: 'stuck', reason: TOO_MANY_CALLS, waits: [] });
+    const hasLease = (this.#cluster.leader()?.replica?.machine.leases.size ?? 0) > 0;
+    const mayAwaitLease = hasLease && this.#quietMs > this.#setting.timeoutMs && this.#quietMs < this.#leaseWaitMs;
+    const isExcused = this.#resizedMs > 0 || mayAwaitLease;
+    if (isExcused) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS });
+    this.#end(isExcused ? null : { type: 'stuck', reason: TOO_MANY_CALLS, waits: [] });
   }
 
   #findMirrorError(): RunFailure | null {
@@ -365,8 +385,9 @@ export class ExploreRun {
   }
 
   #giveUp(timeoutMs: number): void {
-    const since = this.#hasMetFault() ? ' after the last fault' : ' (the option timeoutMs)';
-    this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}.`);
+    const since = this.#hasMetFault() ? ' after the last fault' : '';
+    const advice = 'If it needs longer, raise the option timeoutMs.';
+    this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}. ${advice}`);
   }
 
   #stuck(reason: string): void {

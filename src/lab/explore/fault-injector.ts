@@ -9,9 +9,17 @@ import type { SimCluster } from '../sim/machine/cluster.ts';
 import { SIM_TOKENS } from '../sim/machine/host.ts';
 import { simUrlOf } from '../sim/machine/node-settings.ts';
 import { compactHistory } from './compact-history.ts';
-import { type FaultLength, holdLength, LATE_MS, lagLength, lossLength, outageLength } from './fault-lengths.ts';
+import {
+  type FaultLength,
+  holdLength,
+  LATE_MS,
+  type LengthContext,
+  lagLength,
+  lossLength,
+  outageLength,
+} from './fault-lengths.ts';
 import type { FaultSchedule, Shortfall } from './fault-schedule.ts';
-import { type Fault, kindsAt, MAX_FAULT_MS, type Moment } from './faults.ts';
+import { type Fault, type FaultKind, kindsAt, MAX_FAULT_MS, type Moment } from './faults.ts';
 import type { Journal, Row } from './journal.ts';
 import type { NumberedCall, Program, ProgramFaults, SentRequest } from './program.ts';
 import { type Site, sourceLinesOf } from './source-line.ts';
@@ -30,6 +38,7 @@ const COMPACTION_MS = 500;
 const STORE_METHOD = /^(?:kv\.(?!unwatch)|lease\.)/;
 
 const TOO_SHORT = 'They have not outlasted the leases, deadlines or timers of the programs.';
+const LEASE_SPARED = 'They have not outlasted a lease that nothing renews, since no other program was at work.';
 const TEST_RETURNED = 'The test has returned before their end. Await world.heal() before its assertions.';
 
 type Moments = Partial<Record<Moment<'test'>, boolean>>;
@@ -47,15 +56,23 @@ interface Strike {
   readonly ms: number;
   /** Null until the fault has ended. */
   isAwaited: boolean | null;
+  /** Whether no other program was at work when the fault ended. */
+  isAlone: boolean;
+  readonly startedAt: number;
 }
 
-export interface InjectorOptions {
+export interface StruckLength {
+  readonly kind: FaultKind;
+  readonly ms: number;
+  readonly usualMs: number;
+  /** Less than `ms` if the run has ended first. */
+  readonly elapsedMs: number;
+}
+
+export interface InjectorOptions extends LengthContext {
   readonly cluster: SimCluster;
   readonly schedule: FaultSchedule;
   readonly programs: () => readonly Program[];
-  readonly outageMs: number | undefined;
-  /** The longest timer that has fired in the run. */
-  readonly longestWaitMs: () => number;
   readonly journal: Journal;
   readonly record: (row: Partial<Row> & Pick<Row, 'text'>) => void;
 }
@@ -80,6 +97,12 @@ export class FaultInjector implements ProgramFaults {
     this.#options = options;
     this.#cluster = options.cluster;
     this.#outsider = new ClientMachine(options.cluster, 'outsider', createSeededRandom(1));
+  }
+
+  get lengths(): readonly StruckLength[] {
+    return this.#strikes.map(({ fault: { kind }, length: { usualMs }, ms, startedAt }) => {
+      return { kind, ms, usualMs, elapsedMs: Math.min(ms, Math.round(this.#cluster.queue.now - startedAt)) };
+    });
   }
 
   /** Call this when the test has returned. */
@@ -123,9 +146,13 @@ export class FaultInjector implements ProgramFaults {
     const number = (this.#requestCounts.get(target) ?? 0) + 1;
     this.#requestCounts.set(target, number);
     // Any call may have to connect first, which does not make it a new place.
-    if (origin === undefined || (!isOfStore && 'number' in origin))
-      offer(target, number, `${program.name} ${method}`, { text: method, site: null });
-    else offer(target, number, `${placeOf(program, origin)} (${method})`, { ...origin, text: `${method} for ${origin.text}` });
+    const [place, subject] =
+      origin === undefined || (!isOfStore && 'number' in origin)
+        ? [`${program.name} ${method}`, { text: method, site: null }]
+        : [`${placeOf(program, origin)} (${method})`, { ...origin, text: `${method} for ${origin.text}` }];
+    // A use without a number, such as `entries`, has no places other than its requests.
+    if (origin === undefined || 'number' in origin || !isOfStore) this.#options.schedule.internalPlaces.add(place);
+    offer(target, number, place, subject);
   }
 
   afterResult(program: Program, number: number, origin: CallOrigin): void {
@@ -167,7 +194,7 @@ export class FaultInjector implements ProgramFaults {
     if (fault.kind === 'kill-leader') {
       this.#after(KILL_AFTER_MS, () => this.#killLeader((id) => hit(`loses the leader ${id}, which dies during ${call.text}`)));
     } else if (fault.kind === 'outage') {
-      const ms = this.#begin(fault, program, outageLength(program, call));
+      const ms = this.#begin(fault, program, outageLength(program, call, this.#options));
       hit(`sends ${call.text}, but no program reaches the cluster for ${formatDuration(ms)}`);
       for (const each of this.#options.programs()) this.#cut(each, ms);
     } else if (fault.kind === 'lag') hit(`sends ${call.text}${this.#lag(fault, program, request)}`);
@@ -181,7 +208,7 @@ export class FaultInjector implements ProgramFaults {
       request.params = { ...request.params, revision };
       return ` to a follower that is still at revision ${revision}`;
     }
-    const ms = this.#begin(fault, program, lagLength(this.#options.longestWaitMs));
+    const ms = this.#begin(fault, program, lagLength(this.#options));
     program.delayWatches(ms);
     return `, and the follower that serves its watches lags for ${formatDuration(ms)}`;
   }
@@ -224,27 +251,31 @@ export class FaultInjector implements ProgramFaults {
   }
 
   #beginHold(fault: Fault, program: Program): number {
-    return this.#begin(fault, program, holdLength(program, this.#options.outageMs, this.#options.longestWaitMs));
+    return this.#begin(fault, program, holdLength(program, this.#options));
   }
 
   /** Returns how long the fault lasts. */
   #begin(fault: Fault, program: Program, length: FaultLength): number {
-    const strike: Strike = { fault, program, length, ms: fault.ms ?? length.usualMs, isAwaited: null };
+    const ms = fault.ms ?? length.usualMs;
+    const strike: Strike = { fault, program, length, ms, isAwaited: null, isAlone: false, startedAt: this.#cluster.queue.now };
     this.#strikes.push(strike);
-    this.#after(strike.ms, () => {
+    this.#after(ms, () => {
       strike.isAwaited = length.isAwaited?.() ?? true;
+      strike.isAlone = !this.#options.programs().some((other) => other.name !== program.name && isAtWork(other));
     });
-    return strike.ms;
+    return ms;
   }
 
   /** Only an outage has an effect at less than the length that it needs. */
-  #checkLength({ fault, isAwaited, length, ms }: Strike): readonly Shortfall[] {
+  #checkLength({ fault, isAlone, isAwaited, length, ms }: Strike): readonly Shortfall[] {
     const sufficientMs = length.sufficientMs?.() ?? ms;
     if (sufficientMs < ms - LATE_MS) return [{ resized: { ...fault, ms: sufficientMs } }];
     const neededMs = Math.ceil(length.neededMs());
     if (isAwaited !== true || neededMs <= ms) return [];
+    const wantedMs = Math.ceil((isAlone ? length.neededAloneMs?.() : undefined) ?? neededMs);
+    if (wantedMs <= ms) return [{ reason: `${LEASE_SPARED} To try its expiry, set outageMs: ${neededMs}.` }];
     const canBeLonger = length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
-    return [{ reason: TOO_SHORT, ...(canBeLonger && { resized: { ...fault, ms: Math.min(neededMs, MAX_FAULT_MS.test) } }) }];
+    return [{ reason: TOO_SHORT, ...(canBeLonger && { resized: { ...fault, ms: Math.min(wantedMs, MAX_FAULT_MS.test) } }) }];
   }
 
   #after(ms: number, run: () => void): void {
@@ -297,6 +328,8 @@ export class FaultInjector implements ProgramFaults {
     if (revision !== null) this.#options.record({ text: `compacts its history up to revision ${revision}` });
   }
 }
+
+const isAtWork = ({ hasWatch, isAlive, isBusy }: Program): boolean => isBusy || (isAlive && hasWatch);
 
 /** For example `shop put at shop.js:12 from shop.js:30`. */
 function placeOf({ name }: Program, { text, site }: CallOrigin): string {

@@ -4,17 +4,27 @@
  */
 import { clamp } from '../../base/numbers.ts';
 import type { Program } from './program.ts';
+import type { RunLeases } from './run-leases.ts';
 import type { Site } from './source-line.ts';
 import type { CallOrigin } from './traced-client.ts';
 
 type Call = Pick<CallOrigin, 'deadlineMs' | 'signal'> & { readonly site: Site | null };
 
+export interface LengthContext {
+  readonly outageMs: number | undefined;
+  readonly leases: RunLeases;
+  /** The longest timer that has fired in the run. */
+  readonly longestWaitMs: () => number;
+}
+
 export interface FaultLength {
   readonly usualMs: number;
-  /** Whether the user has chosen that length. */
+  /** Whether the user has ruled out a greater length. */
   readonly isFixed?: boolean;
   /** Called after the run, when the timers of its programs are known. */
   neededMs(): number;
+  /** The same if no other program is at work. */
+  neededAloneMs?(): number;
   /** The length after which the call had already given up, or null. */
   sufficientMs?(): number | null;
   /** Called when the fault ends. If it returns false, a longer fault would change nothing. */
@@ -32,13 +42,19 @@ const WATCH_LAG_MS = 2_000;
 /** A late request arrives this long after its connection has broken, when the program has already reacted to the error. */
 export const LATE_MS = 1_000 - PAST_DEADLINE_MS;
 
-/** A pause or a cut-off outlasts the leases of its program. It also lets the others act, which may first wait for a timer. */
-export function holdLength({ longestLeaseMs }: Program, outageMs: number | undefined, longestWaitMs: () => number): FaultLength {
-  const pastLeaseMs = longestLeaseMs + HOLD.pastLeaseMs;
+/**
+ * A pause or a cut-off outlasts the leases of its program. It also lets the others act, which may first wait for a timer. A lease
+ * that nothing renews counts only if another program could act on its expiry.
+ */
+export function holdLength(program: Program, { leases, longestWaitMs, outageMs }: LengthContext): FaultLength {
+  const ttlsMs = [...program.leaseTtlsMs];
+  const longestLeaseMs = Math.max(0, ...ttlsMs);
   if (outageMs !== undefined) return { usualMs: outageMs, isFixed: true, neededMs: () => longestLeaseMs };
+  const past = (leaseMs: number): number => Math.max(leaseMs + HOLD.pastLeaseMs, longestWaitMs() + PAST_TIMER_MS);
   return {
-    usualMs: clamp(pastLeaseMs, HOLD.minMs, HOLD.maxMs),
-    neededMs: () => Math.max(pastLeaseMs, longestWaitMs() + PAST_TIMER_MS),
+    usualMs: clamp(longestLeaseMs + HOLD.pastLeaseMs, HOLD.minMs, HOLD.maxMs),
+    neededMs: () => past(longestLeaseMs),
+    neededAloneMs: () => past(Math.max(0, ...ttlsMs.filter((ttlMs) => leases.isRenewed(ttlMs)))),
   };
 }
 
@@ -65,16 +81,17 @@ export function lossLength(program: Program, call: Call): FaultLength {
   };
 }
 
-export function outageLength(program: Program, call: Call): FaultLength {
+export function outageLength(program: Program, call: Call, { outageMs }: LengthContext): FaultLength {
   const deadlineMs = finite(call.deadlineMs ?? program.deadlineMs);
   return {
     usualMs: OUTAGE.usualMs,
+    isFixed: outageMs !== undefined,
     neededMs: () => OUTAGE.deadlines * Math.max(deadlineMs, program.timers.longestFiredMs),
     isAwaited: () => program.isBusy,
   };
 }
 
-export function lagLength(longestWaitMs: () => number): FaultLength {
+export function lagLength({ longestWaitMs }: LengthContext): FaultLength {
   return { usualMs: WATCH_LAG_MS, neededMs: () => longestWaitMs() + PAST_TIMER_MS };
 }
 

@@ -8,6 +8,7 @@ export interface Opening {
   readonly place: string;
   /** The real time for which the fault would hold a command's connection. */
   readonly holdMs?: number;
+  readonly isInternal?: boolean;
 }
 
 /** A fault of a run has had less than its whole effect. */
@@ -29,6 +30,8 @@ export class FaultSchedule {
   readonly shortfalls: Shortfall[] = [];
   /** The places that the run has reached while it was disarmed. */
   readonly latePlaces = new Set<string>();
+  /** The places of requests that the client sends by itself, such as retries. Faults strike them, but no summary lists them. */
+  readonly internalPlaces = new Set<string>();
   /** No fault is due once this is set. */
   isDisarmed = false;
   readonly #faults: readonly Fault[];
@@ -49,9 +52,10 @@ export class FaultSchedule {
       return [];
     }
     const fitting = kinds.map((kind) => ({ kind, target, number }));
+    const isInternal = this.internalPlaces.has(place);
     for (const fault of fitting) {
       const { holdMs = 0, ms } = holdOf?.(fault.kind) ?? {};
-      this.openings.push({ atMs: this.#now(), fault: ms === undefined ? fault : { ...fault, ms }, place, holdMs });
+      this.openings.push({ atMs: this.#now(), fault: ms === undefined ? fault : { ...fault, ms }, place, holdMs, isInternal });
     }
     return this.#faults.filter((fault) => fitting.some((each) => isSameFault(each, fault)));
   }

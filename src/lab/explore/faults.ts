@@ -56,6 +56,9 @@ const KINDS_WITH_LENGTH: Readonly<Record<Form, readonly FaultKind[]>> = {
   command: ['delay', 'pause', 'cut-off'],
 };
 
+/** The kinds that hold one program past its leases. */
+export const HOLD_KINDS: readonly FaultKind[] = ['pause', 'pause-after', 'cut-off'];
+
 /** Limits a search to the faults that this release tried. */
 export const FIRST_RELEASE = '0.5.0';
 export const PROGRAM_NAME = /^[\p{L}\p{N}][\p{L}\p{N}._@-]{0,63}$/u;

@@ -14,6 +14,7 @@ import { currentProgram, type ProgramContext } from './globals.ts';
 import type { Row } from './journal.ts';
 import { type MirrorError, onMirrorError } from './mirror-errors.ts';
 import { ProgramTimers } from './program-timers.ts';
+import type { RunLeases } from './run-leases.ts';
 import type { Site } from './source-line.ts';
 import { type CallOrigin, type CallPlan, type CallTracer, trace } from './traced-client.ts';
 
@@ -44,6 +45,7 @@ export interface ProgramHost {
   /** Null for the test itself. */
   readonly faults: ProgramFaults | null;
   readonly cluster: SimCluster;
+  readonly leases: RunLeases;
   readonly random: RandomSource;
   readonly createClient: CreateClient;
   /** The wall-clock time at which the simulator's clock was at 0. */
@@ -85,7 +87,7 @@ export class Program implements ProgramContext, CallTracer {
   isMainRunning = true;
   hasWatch = false;
   watchesAllKeys = false;
-  longestLeaseMs = 0;
+  readonly leaseTtlsMs = new Set<number>();
   readonly #mirrorErrors: MirrorError[] = [];
   readonly #host: ProgramHost;
   readonly #process: SimProcess;
@@ -185,6 +187,10 @@ export class Program implements ProgramContext, CallTracer {
     this.watchesAllKeys ||= coversAllKeys;
   }
 
+  noteKeptLease(ttlMs: number): void {
+    this.#host.leases.noteKept(ttlMs);
+  }
+
   noteMirror(mirror: Mirror, { site, text }: CallOrigin): void {
     onMirrorError(mirror, (ended) => {
       this.#mirrorErrors.push(ended);
@@ -271,13 +277,15 @@ export class Program implements ProgramContext, CallTracer {
 
   readonly #tap: RequestTap = (node, send) => (method, params, timeoutMs) => {
     const { key, ttlMs } = Object(params);
-    if (method === 'lease.grant') this.longestLeaseMs = Math.max(this.longestLeaseMs, ttlMs);
+    if (method === 'lease.grant') this.leaseTtlsMs.add(ttlMs);
     const decides = [...this.#undecided].filter(
       (call) => call.requests.includes(method) && (key ?? call.key) === (call.key ?? key),
     );
     for (const call of decides) this.#undecided.delete(call);
     const request = { node, method, params, decides, origin: currentCall.getStore() };
     if (this.isAlive) this.#host.faults?.beforeRequest(this, request);
-    return send(method, request.params, timeoutMs);
+    const response = send(method, request.params, timeoutMs);
+    this.#host.leases.noteRequest(method, params, response);
+    return response;
   };
 }

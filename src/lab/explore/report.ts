@@ -1,10 +1,10 @@
 /** The text of a failed search. */
 import { escapeForTerminal } from '../../base/safe.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { type RunFailure, type RunResult, TEST } from './explore-run.ts';
-import { FAULT_MARK } from './faults.ts';
+import { FAULT_MARK, HOLD_KINDS } from './faults.ts';
 import type { Row } from './journal.ts';
 import { adviseOnRealIo } from './real-io.ts';
 import { sourceLineOf } from './source-line.ts';
@@ -29,6 +29,20 @@ export function describeFailure(failure: RunFailure): readonly string[] {
     `Thrown by ${thrower}${place && ` at ${place}`}.`,
     ...(advice === undefined ? [] : [advice]),
   ];
+}
+
+/** Names the faults of a failed run that may be longer than the test assumes, each with the option that avoids it. */
+export function describeLongFaults({ faultLengths, shortestUnrenewedLeaseMs: leaseMs }: RunResult): readonly string[] {
+  return faultLengths.flatMap(({ elapsedMs, kind, ms, usualMs }) => {
+    const isStretched = ms > usualMs;
+    if (!isStretched && elapsedMs < leaseMs) return [];
+    const length = isStretched
+      ? `was stretched from ${formatDuration(usualMs)} to ${formatDuration(ms)}, to outlast a lease, deadline or timer`
+      : `lasted ${formatDuration(elapsedMs)}, which is enough for an unrenewed lease of ${formatDuration(leaseMs)} to expire`;
+    const obeysOutageMs = HOLD_KINDS.includes(kind) || (kind === 'outage' && isStretched);
+    const remedy = obeysOutageMs ? 'limit it with the option outageMs' : `leave '${kind}' out of the option faults`;
+    return `The fault ${kind} ${length}. If the test assumes shorter faults, ${remedy}.`;
+  });
 }
 
 /** Sentences about the programs of the run without faults that were beyond the reach of faults. */

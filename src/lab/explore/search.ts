@@ -111,7 +111,7 @@ export class Search<Run extends SearchedRun> {
     });
     if (this.#latePlaces.length > 0)
       sentences.push(`No fault starts after ${lateMoment}, so these places were left out: ${listPlaces(this.#latePlaces)}.`);
-    const recoveries = this.#recoveryCoverage.untried.map(({ place }) => place);
+    const recoveries = this.#recoveryCoverage.untriedInProgram.map(({ place }) => place);
     if (recoveries.length > 0)
       sentences.push(`Some faults fit only after another one, and no combination has tried them at: ${listPlaces(recoveries)}.`);
     return sentences;

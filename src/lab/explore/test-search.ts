@@ -4,8 +4,8 @@ import { formatDuration } from '../../base/text/duration.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ExploreOptions, ExploreResult } from './api.ts';
-import { ExploreRun, type RunFailure, type RunResult, type RunSetting } from './explore-run.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, PROGRAM_NAME, resizedMsOf } from './faults.ts';
+import { ExploreRun, type RunFailure, type RunResult, type RunSetting, TOO_MANY_CALLS } from './explore-run.ts';
+import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, HOLD_KINDS, PROGRAM_NAME, resizedMsOf } from './faults.ts';
 import { checkOptions } from './options.ts';
 import { adviseOnRealIo } from './real-io.ts';
 import {
@@ -13,6 +13,7 @@ import {
   describeCaveats,
   describeDifference,
   describeFailure,
+  describeLongFaults,
   describeSpared,
   formatRows,
   haveSameCalls,
@@ -31,6 +32,7 @@ const NOT_DETERMINISTIC = [
 ];
 const VARYING_DATA =
   'Some keys or values differ between runs. That is harmless for random ids, but not for state that outlives a run.';
+const LONGER_HOLDS = 'If a program relies on a longer time, set the option outageMs above it.';
 const NO_FAULT_FITS = 'explore has tried NO FAULT: none of the chosen kinds fits a call. Add kinds to the option faults.';
 
 /** The runs of all searches take turns, since they share the globals and the process's queue of unsent frames. */
@@ -45,6 +47,7 @@ export class TestSearch {
   readonly #resized = { virtualMs: 0, realMs: 0 };
   #setting: RunSetting;
   #runs = 0;
+  #longestHoldMs = 0;
 
   constructor(test: RunSetting['test'], options: ExploreOptions, createClient: RunSetting['createClient']) {
     this.#replay = checkOptions(test, options);
@@ -98,8 +101,10 @@ export class TestSearch {
       ...describeSpared(plain, this.#triesCrashes() ? this.#spared : new Set()),
       ...search.describeOmissions('world.heal() or the end of the test'),
     ];
+    const bound = `The longest pause or cut-off lasted ${formatDuration(this.#longestHoldMs)}. ${LONGER_HOLDS}`;
     const summary = [
       head,
+      ...(this.#longestHoldMs > 0 ? [bound] : []),
       ...coverage.describeUntried(),
       ...omissions,
       ...unfinished,
@@ -112,12 +117,14 @@ export class TestSearch {
   async #repeat(faults: readonly Fault[]): Promise<ExploreResult> {
     const result = await this.#run(faults, true);
     if (result.failure !== null) throw this.#explain(faults, result, 'This was a replay.');
-    const { missed } = result.schedule;
+    const { missed, shortfalls } = result.schedule;
     if (missed.length > 0)
       throw new ExploreError(
         `The replay met no call for "${formatFaults(missed)}". If the program has changed, search again without replay.`,
       );
-    const summary = `explore replayed one run with ${formatFaults(faults)}, and it passed. Remove the option replay to search again.`;
+    const isCut = shortfalls.some(({ reason }) => reason === TOO_MANY_CALLS);
+    const outcome = isCut ? `was CUT SHORT. ${TOO_MANY_CALLS}` : 'passed.';
+    const summary = `explore replayed one run with ${formatFaults(faults)}, and it ${outcome} Remove the option replay to search again.`;
     return this.#pass({
       calls: countCalls(result),
       singleFaults: { total: 0, tried: 0 },
@@ -166,6 +173,7 @@ export class TestSearch {
       ...verdict,
       ...describeCaveats(result),
       ...describeCaughtExits(result),
+      ...describeLongFaults(result),
       origin,
       '',
       ...(result.rows.length === 0 ? [] : [...formatRows(result.rows), '']),
@@ -219,6 +227,8 @@ export class TestSearch {
   async #runInSearch(faults: readonly Fault[]): Promise<RunResult> {
     const [startedAt, virtualMs] = [performance.now(), Math.max(...faults.map(resizedMsOf))];
     const result = await this.#run(faults);
+    for (const { elapsedMs, kind } of result.faultLengths)
+      if (HOLD_KINDS.includes(kind)) this.#longestHoldMs = Math.max(this.#longestHoldMs, elapsedMs);
     this.#resized.virtualMs += virtualMs;
     if (virtualMs > 0) this.#resized.realMs += performance.now() - startedAt;
     return result;

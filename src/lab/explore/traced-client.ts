@@ -5,7 +5,7 @@
 import { RpcError } from '../../base/errors.ts';
 import { setRetry } from '../../client/call-errors.ts';
 import { KeptLease } from '../../client/kept-leases.ts';
-import { OwnedName } from '../../client/lock/locks.ts';
+import { DEFAULT_LOCK_TTL_MS, OwnedName } from '../../client/lock/locks.ts';
 import { Mirror } from '../../client/recipes/mirror.ts';
 import { describeCall, describeResult, stringifyArguments } from './call-text.ts';
 import { captureSite, type Site } from './source-line.ts';
@@ -40,6 +40,7 @@ export interface CallTracer {
   deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown>;
   noteWatch(coversAllKeys: boolean): void;
   noteMirror(mirror: Mirror, origin: CallOrigin): void;
+  noteKeptLease(ttlMs: number): void;
 }
 
 type Method = (...args: unknown[]) => never;
@@ -59,6 +60,7 @@ const REQUESTS = new Map([
   ...named(REVOKE, 'revokeLease release revoke end'),
 ]);
 const ON_ONE_KEY = ['get', 'getBytes', 'put', 'delete', 'cas', 'update'];
+const WITH_KEPT_LEASE = ['lease', 'lock', 'tryLock', 'campaign', 'lead'];
 
 /** `subject` names a lock, lease or election in the text of its calls. */
 export function trace<T extends object>(target: T, tracer: CallTracer, subject: readonly unknown[] = []): T {
@@ -85,7 +87,8 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
     const [site, text, [first]] = [captureSite(traced), describeCall(name, [...subject, ...args]), args];
     if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     if (name === 'mirror') tracer.noteWatch(first === '');
-    const { node, signal } = Object(args.at(-1));
+    const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));
+    if (WITH_KEPT_LEASE.includes(name)) tracer.noteKeptLease(ttlMs);
     const origin = { text, site, node, signal, deadlineMs: deadlineIn(args) };
     if (name === 'watch') return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
     if (isStream) return traceStream(origin, tracer, method(...args));

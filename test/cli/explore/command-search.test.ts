@@ -97,7 +97,7 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
   });
 
   it('suggests a driver for a program that does not exit', async () => {
-    expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(/did not finish within 50ms.*--driver/);
+    expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(/did not finish within 50ms \(--timeout\).*--driver/);
   });
 
   it('claims no coverage when it is interrupted before a fault was tried', async () => {

@@ -9,6 +9,8 @@ export interface SlowProgram {
   readonly test: Test;
   /** What the test needs even without a fault. */
   readonly options?: ExploreOptions;
+  /** The options that its verdicts name. The search cannot see a duration that is only stored in a value. */
+  readonly advised?: ExploreOptions;
 }
 
 const MINUTE_MS = 60_000;
@@ -147,15 +149,18 @@ const oneTimeCode: Test = async (world, isCareful) => {
   if (issued !== undefined) assert.notEqual(user, 'refused');
 };
 
-export const SLOW_PROGRAMS = {
+export const SLOW_PROGRAMS: Readonly<Record<string, SlowProgram>> = {
   'a session': { test: session },
   'a job under a lock': { test: lockedJob },
   'a report of the leader': { test: leaderReport },
   'a service registry': { test: registry },
   'a claim with a lease': { test: leasedClaim },
-  'a claim that expires by the clock': { test: timedClaim },
+  'a claim that expires by the clock': {
+    test: timedClaim,
+    advised: { timeoutMs: 3 * MINUTE_MS, outageMs: 3 * MINUTE_MS },
+  },
   'a poller': { test: poller, options: { timeoutMs: 2 * MINUTE_MS } },
   'a rate limit': { test: rateLimit },
   'an idempotency key': { test: idempotencyKey },
   'a one-time code': { test: oneTimeCode, options: { timeoutMs: 3 * MINUTE_MS } },
-} as const satisfies Record<string, SlowProgram>;
+};
