@@ -8,7 +8,9 @@ import { searchSize } from '../support/search-size.ts';
 import { clientMachine, runTest, simCluster } from '../support/sim-cluster.ts';
 import { readPage } from './pages.ts';
 
-const REPETITIONS = searchSize(10_000, 10);
+/** The counts are exact, so a few repetitions show a leak. */
+const REPETITIONS = Number(process.env['RECIPE_REPETITIONS'] ?? searchSize(500, 10));
+const TIMEOUT_MS = 60_000 + 200 * REPETITIONS;
 const SET_UP = /^(?:import .*|const client = await .*|await client\.end\(\);|client\.close\(\);)$/gm;
 const RECIPES = [...readPage('docs/guides/client.md').matchAll(/^```js.*?\n(.*?)^```/gms)]
   .map(([, code = '']) => code.replace(SET_UP, '').trim())
@@ -23,30 +25,34 @@ const stop = (): never => {
 };
 const ignore = (): void => {};
 
-it.each(RECIPES.map((code) => [code.split('\n')[0], code]))('stays bounded: %s', { timeout: 600_000 }, async (_, code = '') => {
-  const cluster = simCluster({ nodes: 1, valuesRepeat: true });
-  const { dial, endpoints, runtime } = clientMachine(cluster);
-  const client = new RaftKvClient({ dial, endpoints, runtime, token: SIM_TOKENS.client });
-  const isWatch = code.includes('client.watch(');
-  const scope = { client, hasRetry, setTimeout: stop, console: { log: isWatch ? stop : ignore, error: ignore } };
-  const recipe = compileFunction(`return (async () => {${code}\n})();`, Object.keys(scope));
-  const repeat = async (): Promise<void> => {
-    await client.put('user:ann', '');
-    for (let done = 0; done < REPETITIONS; done += 1) {
-      let hasEnded = false;
-      const ended = recipe(...Object.values(scope)).catch((error: unknown) => {
-        hasEnded = true;
-        expect(error).toBe(STOP);
+it.each(RECIPES.map((code) => [code.split('\n')[0], code]))(
+  'stays bounded: %s',
+  { timeout: TIMEOUT_MS },
+  async (_, code = '') => {
+    const cluster = simCluster({ nodes: 1, valuesRepeat: true });
+    const { dial, endpoints, runtime } = clientMachine(cluster);
+    const client = new RaftKvClient({ dial, endpoints, runtime, token: SIM_TOKENS.client });
+    const isWatch = code.includes('client.watch(');
+    const scope = { client, hasRetry, setTimeout: stop, console: { log: isWatch ? stop : ignore, error: ignore } };
+    const recipe = compileFunction(`return (async () => {${code}\n})();`, Object.keys(scope));
+    const repeat = async (): Promise<void> => {
+      await client.put('user:ann', '');
+      for (let done = 0; done < REPETITIONS; done += 1) {
+        let hasEnded = false;
+        const ended = recipe(...Object.values(scope)).catch((error: unknown) => {
+          hasEnded = true;
+          expect(error).toBe(STOP);
+        });
+        while (isWatch && !hasEnded) await client.put('config/colour', 'red');
+        await ended;
+      }
+      await client.put('last', '');
+      expect(await client.status(asNodeId('n1'))).toMatchObject({
+        leases: code.includes('grantLease') ? 1 : 0,
+        sessions: 1,
+        watches: { used: 0 },
       });
-      while (isWatch && !hasEnded) await client.put('config/colour', 'red');
-      await ended;
-    }
-    await client.put('last', '');
-    expect(await client.status(asNodeId('n1'))).toMatchObject({
-      leases: code.includes('grantLease') ? 1 : 0,
-      sessions: 1,
-      watches: { used: 0 },
-    });
-  };
-  await runTest(cluster, repeat, 3_600_000);
-});
+    };
+    await runTest(cluster, repeat, 3_600_000);
+  },
+);
