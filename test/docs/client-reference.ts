@@ -2,6 +2,7 @@
 import {
   CLIENT_ENTRY,
   type Declaration,
+  findDeclaration,
   hasCalls,
   isError,
   isInput,
@@ -11,6 +12,28 @@ import {
   TESTING_ENTRY,
 } from './declarations.ts';
 import { code, table } from './markdown.ts';
+
+const resultOf = (method: string): string => `The result of [${code(method)}](protocol.md#methods-for-clients).`;
+const NOTIFICATIONS = 'protocol.md#notifications-from-a-node';
+
+/** The types whose declarations are too long for this page, or say nothing without the source. */
+const DESCRIBED: Readonly<Record<string, string>> = {
+  AdminRpcMethodResults: 'The result of each [method for admins](protocol.md#methods-for-admins), by its name.',
+  ErrorKind: "The name of one of [the protocol's errors](protocol.md#errors), such as `'NO_QUORUM'`.",
+  ListedMember: 'One member in the result of [`cluster.members`](protocol.md#methods-for-clients).',
+  LogRow: 'One of the `rows` of [`node.log`](protocol.md#methods-for-clients).',
+  MemberStatus: resultOf('node.status'),
+  NodeDialer: 'A function that opens a connection to one node.',
+  NodeEvent: `The parameters of [\`node.event\`](${NOTIFICATIONS}).`,
+  NodeEventTopic: 'The `topic` of a `NodeEvent`.',
+  NodeId: "A string that names a node, such as `'n1'`.",
+  PrefixUsageAnswer: resultOf('kv.usage'),
+  TraceRecord: `One of the \`records\` of [\`trace.records\`](${NOTIFICATIONS}).`,
+  WallClockTime: 'A number of milliseconds since 1970.',
+  ...Object.fromEntries(['LogIndex', 'Revision', 'Term'].map((name) => [name, 'A whole number.'])),
+};
+const TYPE_PARAMETERS = ['Client', 'Operand', 'Result', 'Value'];
+const BUILT_IN = ['AsyncGenerator', 'AsyncIterable', 'Omit', 'Parameters', 'Partial', 'Pick', 'Readonly', 'Record'];
 
 function memberTable(head: readonly string[], members: readonly Member[]): string {
   const rows = members.map(({ signature, comment }) => {
@@ -32,6 +55,7 @@ const optionSection = ({ name, comment, bases, members }: Declaration): readonly
 ];
 
 function typeRow({ kind, name, signature, bases, members }: Declaration): readonly string[] {
+  if (DESCRIBED[name] !== undefined) return [code(name), DESCRIBED[name]];
   if (kind === 'type') return [code(name), code(signature)];
   return [code(name), code([...bases, `{ ${members.map((member) => member.signature).join('; ')} }`].join(' & '))];
 }
@@ -53,7 +77,31 @@ function librarySections(title: string, entry: string): readonly string[] {
   ];
 }
 
-export const clientSections = (): string =>
-  [...librarySections('the client', CLIENT_ENTRY), ...librarySections('the test library', TESTING_ENTRY)]
-    .filter((part) => part !== '')
-    .join('\n\n');
+const typeNamesIn = (text: string): readonly string[] =>
+  (text.match(/`[^`]+`/g) ?? []).flatMap((span) => span.match(/\b[A-Z][a-z]\w+/g) ?? []);
+
+/** A row for each type that the text names without defining it, and for those that these rows name in turn. */
+function referencedTypeRows(text: string): readonly (readonly string[])[] {
+  const known = [...[CLIENT_ENTRY, TESTING_ENTRY].flatMap(listExports).map(({ name }) => name), ...TYPE_PARAMETERS, ...BUILT_IN];
+  const names = new Set(typeNamesIn(text));
+  const rows: (readonly string[])[] = [];
+  for (const name of names) {
+    if (known.includes(name) || name in globalThis) continue;
+    const declaration = findDeclaration(name);
+    const definition = declaration === undefined ? DESCRIBED[name] : typeRow(declaration)[1];
+    if (definition === undefined) throw new Error(`The reference of the client names the type ${name}. Add it to DESCRIBED.`);
+    rows.push([code(name), definition]);
+    for (const other of typeNamesIn(definition)) names.add(other);
+  }
+  return rows.toSorted();
+}
+
+export function clientSections(): string {
+  const sections = [...librarySections('the client', CLIENT_ENTRY), ...librarySections('the test library', TESTING_ENTRY)];
+  return [
+    ...sections.filter((part) => part !== ''),
+    '## Types that these refer to',
+    `These names are type parameters: ${TYPE_PARAMETERS.map(code).join(', ')}. The method \`rpc.discover\` of [the protocol](protocol.md) returns all fields of its results.`,
+    table(['type', 'definition'], referencedTypeRows(sections.join('\n'))),
+  ].join('\n\n');
+}

@@ -28,8 +28,8 @@ const FILES = [
   CLIENT_ENTRY,
   TESTING_ENTRY,
   'src/client/**/*.ts',
-  'src/base/{byte-text,cluster-error,errors}.ts',
-  'src/store/kv/{commands,key-history}.ts',
+  'src/base/{byte-text,cluster-error,errors,write-retry}.ts',
+  'src/store/kv/{change,commands,key-history}.ts',
   'src/lab/explore/api.ts',
 ];
 
@@ -115,9 +115,10 @@ function membersOf(source: Source, owner: string, nodes: readonly (ESTree.ClassE
   });
 }
 
-function declarationsOf(source: Source): readonly Declaration[] {
+function declarationsOf(source: Source, isExported = true): readonly Declaration[] {
   return source.statements.flatMap((statement): Declaration[] => {
-    const node = statement.type === 'ExportNamedDeclaration' ? statement.declaration : null;
+    if ((statement.type === 'ExportNamedDeclaration') !== isExported) return [];
+    const node = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
     if (node === null || !('id' in node) || node.id?.type !== 'Identifier') return [];
     const { name } = node.id;
     const common = { name, signature: name, comment: commentOf(source, statement), file: source.file, bases: [], members: [] };
@@ -141,11 +142,18 @@ function declarationsOf(source: Source): readonly Declaration[] {
 }
 
 const SOURCES = globSync(FILES, { cwd: ROOT }).toSorted().map(parse);
-const DECLARATIONS = Map.groupBy(SOURCES.flatMap(declarationsOf), ({ name }) => name);
+const DECLARATIONS = Map.groupBy(
+  SOURCES.flatMap((source) => declarationsOf(source)),
+  ({ name }) => name,
+);
+const UNEXPORTED = Map.groupBy(
+  SOURCES.flatMap((source) => declarationsOf(source, false)),
+  ({ name }) => name,
+);
 
 export function findDeclaration(name: string): Declaration | undefined {
-  const [found, other] = DECLARATIONS.get(name) ?? [];
-  if (other !== undefined) throw new Error(`Both ${found?.file} and ${other.file} export ${name}. Rename one of them.`);
+  const [found, other] = DECLARATIONS.get(name) ?? UNEXPORTED.get(name) ?? [];
+  if (other !== undefined) throw new Error(`Both ${found?.file} and ${other.file} declare ${name}. Rename one of them.`);
   return found;
 }
 

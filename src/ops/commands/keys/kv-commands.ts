@@ -35,7 +35,7 @@ import { leaseFlag, parseLeaseId, requireTransactionalStore, ttlFlag } from './t
 import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
 import { keyValueToJson } from './value-json.ts';
 
-const KEY: CommandParamSpec = { name: 'key', kind: 'key', summary: 'the key, 1 to 1,024 bytes of UTF-8', required: true };
+const KEY: CommandParamSpec = { name: 'key', kind: 'key', summary: 'the key, 1 to 1,024 bytes', required: true };
 const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the new value, up to 1 MiB', required: true };
 
 const PUT_FLAGS = {
