@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isNonUtf8ByteText, textToBytes } from '../../src/base/byte-text.ts';
@@ -102,9 +102,14 @@ describe('start-up', () => {
     visit(resolve(import.meta.dirname, '../../src/cli/program.ts'));
     const packages = [...seen].filter((each) => !each.startsWith('/') && !each.startsWith('node:'));
     expect(packages.sort()).toEqual(['commander', 'damerau-levenshtein']);
-    expect([...seen].filter((each) => /\/src\/(console|net|node|cluster\/(launch|processes|faults|watch))\//.test(each))).toEqual(
-      [],
-    );
+    // Commands use these small modules, which open no socket and start no process.
+    const allowed = /\/(?:connect-problem|client-limit|key-rights|client-name|etcd-data-lost|active-fault)\.ts$/;
+    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map((name) => `ops/cluster/${name}`);
+    for (const name of ['console', 'store/net', 'store/node', ...ofCluster]) {
+      const folder = resolve(import.meta.dirname, '../../src', name);
+      expect(existsSync(folder), `src/${name} has moved`).toBe(true);
+      expect.soft([...seen].filter((each) => each.startsWith(`${folder}/`) && !allowed.test(each))).toEqual([]);
+    }
   });
 });
 
@@ -121,8 +126,9 @@ describe('a remote cluster', () => {
   it.each(commands.filter(([path]) => !BY_URL.includes(path)))('%s refuses --url instead of acting here', async (path, words) => {
     const opened: (ClusterTarget & CliDriverOptions)[] = [];
     const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
-    expect([run.exit, opened]).toEqual([2, []]);
-    expect(run.err).toContain(`${path} cannot be used with --url`);
+    const advice = `If ${path} accepts --url, add it to BY_URL`;
+    expect([run.exit, opened], advice).toEqual([2, []]);
+    expect(run.err, advice).toContain(`${path} cannot be used with --url`);
     if (path === 'restore' || path === 'recover') expect(run.err).toMatch(/add --live to work on running nodes\n$/);
     else if (['certificate', 'env', 'renew', 'token'].includes(path)) expect(run.err).toContain('--cluster ./FOLDER');
     else

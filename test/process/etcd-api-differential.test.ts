@@ -3,14 +3,15 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { etcdEndpointsOf } from '../support/etcd-access.ts';
-import { ALL_KEYS, CALLS, Comparison, comparable, type Message } from '../support/etcd-comparison.ts';
+import { ALL_KEYS, Comparison, comparable, type Message } from '../support/etcd-comparison.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import { startEtcdMembers } from '../support/etcd-members.ts';
 import { needs } from '../support/programs.ts';
-import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { ids, testCluster } from './in-home.ts';
 
+const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const CALLS_PER_NODE = 100;
 
 it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60_000 + 50 * CALLS }, async () => {

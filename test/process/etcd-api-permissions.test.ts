@@ -6,7 +6,7 @@ import type { Int64, TxnRequest } from '../../src/store/etcd-proto/generated/mes
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
 import { bytes, tokenOf } from '../store/net/etcd-api/nodes.ts';
-import { ALL_KEYS, CALLS, Comparison, comparable, type Message, SEED } from '../support/etcd-comparison.ts';
+import { ALL_KEYS, Comparison, comparable, type Message, SEED } from '../support/etcd-comparison.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import {
   connect,
@@ -18,6 +18,7 @@ import {
 } from '../support/etcd-prefix-user.ts';
 import { EtcdRequests } from '../support/etcd-requests.ts';
 import { needs } from '../support/programs.ts';
+import { searchSize } from '../support/search-size.ts';
 
 type Call = readonly [MethodName, object];
 
@@ -25,6 +26,7 @@ const [OWN, OTHER] = [{ key: bytes('a/1') }, { key: bytes('b/x') }];
 const OWN_KEYS = ['a/', 'a/1', 'a/2', 'a/3', 'a/\xff'].map((key) => Buffer.from(key, 'latin1'));
 const DENIED = 'etcdserver: permission denied';
 const TTL = 86_400;
+const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const WAIT_MS = 20_000;
 
 /** Most keys are the user's own, so that whole transactions are allowed. Leases are its own, or do not exist. */

@@ -1,4 +1,4 @@
-/** Sends the same calls to real etcd and to this store, and compares the responses. ETCD_API_CALLS and ETCD_API_SEED choose a run. */
+/** Sends the same calls to real etcd and to this store, and compares the responses. ETCD_API_SEED chooses a run. */
 
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
@@ -12,9 +12,7 @@ import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf } from '../../src/store/etcd-proto/services.ts';
 import type { EtcdGrpc, EtcdStream } from './etcd-grpc.ts';
 import { EtcdRequests } from './etcd-requests.ts';
-import { searchSize } from './search-size.ts';
 
-export const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 export const SEED = Number(process.env['ETCD_API_SEED'] ?? 1);
 export const ALL_KEYS = { key: Buffer.of(0), range_end: Buffer.of(0) };
 const SORTED_BY = { VERSION: 'version', CREATE: 'create_revision', MOD: 'mod_revision', VALUE: 'value' } as const;

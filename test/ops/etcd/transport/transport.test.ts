@@ -126,5 +126,8 @@ it('tells whether a request can have arrived', async () => {
     problem: 'timeout',
   });
   member.close();
-  await expect(transport.call(member, 'Put', {}, TIMING)).rejects.toMatchObject({ wasSent: false, message: /nothing listens/ });
+  await expect(transport.call(member, 'Put', {}, TIMING)).rejects.toMatchObject({
+    wasSent: false,
+    message: expect.stringMatching(/nothing listens/),
+  });
 });
