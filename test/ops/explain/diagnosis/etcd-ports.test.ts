@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { reservePorts } from '../../../src/ops/cluster/files/ports.ts';
-import { cli } from '../../cli/fake-io.ts';
-import { configure, reaches, root, setUpRealNodes, start, urlOf } from '../../store/node/real-nodes.ts';
+import { reservePorts } from '../../../../src/ops/cluster/files/ports.ts';
+import { cli } from '../../../cli/fake-io.ts';
+import { configure, reaches, root, setUpRealNodes, start, urlOf } from '../../../store/node/real-nodes.ts';
 
 setUpRealNodes();
 
