@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import { isTransient, RpcError } from '../base/errors.ts';
 import type { WriteRetry } from '../base/write-retry.ts';
+import { checkDuration } from './deadline.ts';
 
 /** The `reason` of an error that the closing of the client has caused. */
 export const CLIENT_CLOSED = 'client-closed';
@@ -43,9 +44,32 @@ export function asDefinite(error: unknown, detail: string): unknown {
   return new RpcError('NO_QUORUM', { ...error.data, detail });
 }
 
-/** The method is not enumerable, like those of a class. */
+/** For a step that has failed after an earlier write of the same call, about which its definite error says nothing. */
+export function asUnknown(error: unknown): unknown {
+  if (!(error instanceof RpcError) || error.outcome === 'unknown') return error;
+  const lasts = isLasting(error);
+  // The message of a timeout says that nothing was changed.
+  const detail = `An earlier attempt may have been applied; the last one ${lasts ? `said: ${error.message}` : `ended with ${error.kind}.`}`;
+  const unknown = lasts
+    ? new RpcError('UNKNOWN_OUTCOME', { detail }, { cause: error })
+    : new RpcError('UNKNOWN_OUTCOME', { ...error.data, detail });
+  return error.name === unknown.name ? unknown : toAbortError(unknown);
+}
+
+/** Whether waiting does not help. A call waits for room as it does for a leader. */
+const isLasting = (error: RpcError): boolean => !isTransient(error) && error.kind !== 'STORAGE_FULL';
+
+/** The method is not enumerable, like those of a class. Invalid options leave the outcome of the write unknown. */
 export function setRetry(error: RpcError, retry: WriteRetry): void {
-  Object.defineProperty(error, 'retry', { value: retry, configurable: true, writable: true });
+  const checked: WriteRetry = (options) => {
+    try {
+      checkDuration('deadlineMs', options?.deadlineMs ?? 0);
+    } catch (invalid) {
+      return Promise.reject(noteFailedRetry(forCaller(asUnknown(invalid), retry)));
+    }
+    return retry(options);
+  };
+  Object.defineProperty(error, 'retry', { value: checked, configurable: true, writable: true });
 }
 
 type Conversion<Raw, Result> = (raw: Raw) => Result | Promise<Result>;

@@ -6,8 +6,17 @@
 import type { Clock } from '../base/clock.ts';
 import { SerializableError } from '../base/cluster-error.ts';
 import { LIMITS } from '../base/limits.ts';
+import type { WriteRetry } from '../base/write-retry.ts';
 import type { RouteOptions } from './call.ts';
-import { asDefinite, closedError, forCaller, mapWrite, retryAfterCloseError } from './call-errors.ts';
+import {
+  asUnknown,
+  closedError,
+  failInNextTurn,
+  forCaller,
+  mapWrite,
+  noteFailedRetry,
+  retryAfterCloseError,
+} from './call-errors.ts';
 import { checkCalls } from './check-calls.ts';
 import { ClientDeadline } from './deadline.ts';
 import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
@@ -117,7 +126,10 @@ export class LeaseRenewer {
       return (granted) => {
         kept ??= this.#keepFresh(granted, sentAt, call, deadline).catch((error: unknown) => {
           kept = undefined;
-          throw error;
+          throw forCaller(
+            asUnknown(error),
+            this.#retryOf((retrying) => keepWithin(retrying)(granted)),
+          );
         });
         return kept;
       };
@@ -139,10 +151,7 @@ export class LeaseRenewer {
       const [remainingMs] = await this.#client.keepLeasesAlive([lease.id], rest());
       if (remainingMs !== null) continue;
       sentAt = this.#clock.now();
-      lease = await this.#client.grantLease(lease.ttlMs, rest()).catch((error: unknown) => {
-        // A lease that the client never learns of holds no key, and expires.
-        throw asDefinite(error, 'No lease was granted in time.');
-      });
+      lease = await this.#client.grantLease(lease.ttlMs, rest());
     }
     return this.keep(lease, sentAt);
   }
@@ -176,10 +185,20 @@ export class LeaseRenewer {
     try {
       await revoking;
     } catch (error) {
-      throw forCaller(error, (retrying) =>
-        this.#isClosed && !this.#gone.has(lease) ? Promise.reject(retryAfterCloseError()) : this.revoke(lease, reason, retrying),
-      );
+      const again: WriteRetry = (retrying) =>
+        this.#isClosed && !this.#gone.has(lease) ? Promise.reject(closedError()) : this.revoke(lease, reason, retrying);
+      throw forCaller(error, this.#retryOf(again));
     }
+  }
+
+  /** `again` makes new calls, which know nothing of the write that may have been applied. So none of its errors is definite. */
+  #retryOf(again: WriteRetry): WriteRetry {
+    const retry: WriteRetry = (options) =>
+      again(options).catch((error: unknown) => {
+        const failure = this.#isClosed ? retryAfterCloseError() : asUnknown(error);
+        return failInNextTurn(this.#clock, noteFailedRetry(forCaller(failure, retry)));
+      });
+    return retry;
   }
 
   async #sendRevocation(lease: KeptLease, options: RouteOptions): Promise<void> {

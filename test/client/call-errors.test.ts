@@ -1,7 +1,9 @@
 import { expect, expectTypeOf, it } from 'vitest';
-import { RpcError } from '../../src/base/errors.ts';
+import { type ErrorKind, RpcError } from '../../src/base/errors.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { hasRetry } from '../../src/client/call-errors.ts';
+import type { ClusterClient } from '../../src/client/cluster-client.ts';
+import type { KeptLease } from '../../src/client/kept-leases.ts';
 import type { Written } from '../../src/client/kv-types.ts';
 import { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
 import { inCluster } from '../support/in-cluster.ts';
@@ -107,4 +109,65 @@ it('claims no outcome for an end() that could not release a lock, and puts the m
       { name: 'TimeoutError', message: "'job' was not free within 100 ms" },
       { name: 'LeaseLostError', message: 'the client was closed' },
     ]);
+  }));
+
+const CALLS_WITH_RETRY: Readonly<Record<string, (kv: ClusterClient) => Promise<() => Promise<unknown>>>> = {
+  put: async (kv) => () => kv.put('k', 'w'),
+  delete: async (kv) => () => kv.delete('k'),
+  cas: async (kv) => () => kv.cas('k', 'v', 'w'),
+  transaction: async (kv) => () => kv.transaction({ success: [{ delete: 'k' }] }),
+  deleteRange: async (kv) => () => kv.deleteRange({ prefix: 'k' }),
+  update: async (kv) => () => kv.update('k', () => 'w'),
+  compact: async (kv) => () => kv.compact(1),
+  grantLease: async (kv) => () => kv.grantLease(60_000),
+  lease: async (kv) => () => kv.lease({ ttlMs: 60_000 }),
+  revokeLease: (kv) => kv.grantLease(60_000).then((lease) => () => kv.revokeLease(lease.id)),
+  revoke: (kv) => kv.lease({ ttlMs: 60_000 }).then((lease) => () => lease.revoke()),
+  release: (kv) => kv.lock('job').then((lock) => () => lock.release()),
+};
+
+it.each(Object.entries(CALLS_WITH_RETRY))('reports no definite error from the retry() of an applied %s', (_, prepare) =>
+  VirtualClients.run(async (_kv, world) => {
+    let fault: ErrorKind | null = null;
+    const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
+      const kind = 'session' in params ? fault : null;
+      if (kind === null) return send(method, params, timeoutMs);
+      if (kind === 'UNKNOWN_OUTCOME') await send(method, params, timeoutMs);
+      throw new RpcError(kind);
+    });
+    await kv.put('k', 'v');
+    const call = await prepare(kv);
+    fault = 'UNKNOWN_OUTCOME';
+    const { error } = await world.failureOf(call());
+    if (!hasRetry(error)) throw error;
+    for (const [kind, options, expected] of [
+      ['NO_QUORUM', {}, { canRetry: true }],
+      ['STORAGE_FULL', {}, { canRetry: true }],
+      ['NO_QUORUM', { signal: AbortSignal.abort() }, { canRetry: true, retried: { name: 'AbortError' } }],
+      ['NO_QUORUM', { deadlineMs: Number.NaN }, { canRetry: false, retried: { cause: { kind: 'INVALID_PARAMS' } } }],
+    ] as const) {
+      fault = kind;
+      const retried = (await world.failureOf(error.retry(options))).error;
+      expect(retried).toMatchObject({ outcome: 'unknown', retry: expect.any(Function) });
+      expect({ canRetry: hasRetry(retried), retried }).toMatchObject(expected);
+    }
+    fault = null;
+    await error.retry();
+  }),
+);
+
+it('reports no definite error for a lease that was granted late and could not be renewed', () =>
+  VirtualClients.run(async (_kv, world) => {
+    let canRenew = false;
+    const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
+      if (method === 'lease.keepAlive' && !canRenew) throw new RpcError('NO_QUORUM');
+      if (method === 'lease.grant') await world.sleep(4_500);
+      return send(method, params, timeoutMs);
+    });
+    const { error } = await world.failureOf(kv.lease({ ttlMs: 8_000 }));
+    if (!hasRetry<KeptLease>(error)) throw error;
+    await expect(error.retry({ deadlineMs: 200 })).rejects.toMatchObject({ outcome: 'unknown' });
+    canRenew = true;
+    const { id } = await error.retry();
+    expect((await kv.listLeases()).leases).toMatchObject([{ id }]);
   }));

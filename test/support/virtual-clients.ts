@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { sleep } from '../../src/base/clock.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
-import type { ClientMachine } from '../../src/lab/sim/clients/client-machine.ts';
+import type { ClientMachine, RequestTap } from '../../src/lab/sim/clients/client-machine.ts';
 import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cluster.ts';
 import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 
@@ -28,8 +28,8 @@ export class VirtualClients {
     await runTest(world.#cluster, () => kv.openSession({}).then(() => test(kv, world)));
   }
 
-  connect(): ClusterClient {
-    return this.#machine.connect();
+  connect(tap?: RequestTap): ClusterClient {
+    return this.#machine.connect(tap);
   }
 
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
