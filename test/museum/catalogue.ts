@@ -3,6 +3,7 @@ import { ANY_KEYS_BUGS } from './bugs/any-keys.ts';
 import { BATCH_BUGS } from './bugs/batches.ts';
 import { CLIENT_BUGS } from './bugs/client.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
+import { DEFINITE_ERROR_BUGS } from './bugs/definite-errors.ts';
 import { DISK_BUGS } from './bugs/disks.ts';
 import { EDGE_BUGS } from './bugs/edges.ts';
 import { ELECTION_BUGS } from './bugs/elections.ts';
@@ -43,6 +44,7 @@ export const BUGS: readonly Bug[] = [
   ...CLIENT_BUGS,
   ...ETCD_API_BUGS,
   ...BATCH_BUGS,
+  ...DEFINITE_ERROR_BUGS,
   ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,
 ];

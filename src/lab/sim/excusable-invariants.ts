@@ -31,6 +31,7 @@ const EXCUSABLE: readonly string[] = [
   'what is acknowledged is committed',
   'what was acknowledged is what is committed',
   'the answer is what the log says',
+  'an attempt that a node has refused is never applied',
   'an acknowledged write took effect where it says',
   'a write comes after all that ended before it began',
   'a read sees all that ended before it began',

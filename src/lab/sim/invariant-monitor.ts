@@ -20,6 +20,7 @@ import { FeatureMonitor } from './feature-monitor.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
 import { MembershipMonitor } from './membership-monitor.ts';
+import { RefusalMonitor } from './refusal-monitor.ts';
 
 export interface CheckedAnswer {
   readonly at: LogEntryId;
@@ -41,6 +42,7 @@ export class SimInvariantMonitor {
   readonly leases: LeaseMonitor;
   readonly #checker = new InvariantChecker();
   readonly features = new FeatureMonitor();
+  readonly refusals = new RefusalMonitor();
   readonly membership = new MembershipMonitor((id) => this.#checker.isCommitted(id));
   /** Applies every committed entry once, in order. Each node's state must have the same hash. */
   readonly #reference: KvMachine;
@@ -156,6 +158,7 @@ export class SimInvariantMonitor {
       const commands = this.model.apply(entry);
       for (const each of commands) this.features.committed(each, status, commands.length > 1);
       this.#checkAppendedOnce(entry, commands);
+      this.#noteWrites(entry, commands);
       const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
@@ -169,6 +172,13 @@ export class SimInvariantMonitor {
     if (appliedIndex === this.#lookedBack.get(id)) return;
     this.#lookedBack.set(id, appliedIndex);
     this.#checkPast(id, replica);
+  }
+
+  #noteWrites({ index }: LogEntryId, commands: readonly KvCommand[]): void {
+    for (const [position, command] of commands.entries()) {
+      const reply = this.model.repliesAt(index)[position];
+      if (reply !== undefined) this.refusals.committed(command, reply, hasChanged(reply));
+    }
   }
 
   #onLeaseEnd(lease: number, { index, term }: LogEntry): void {

@@ -431,6 +431,7 @@ class Simulation {
     this.#bursts?.checkEnd();
     this.#etcd?.checkEnd();
     this.#checkHistory();
+    referee.refusals.checkEnd();
   }
 
   /** No put may take effect from a list that was not executed. A refused transaction executes neither list. */

@@ -72,7 +72,9 @@ export class CallMonitor {
     const grows = putsAnything(command);
     const checkQuota = (isRight: boolean): void =>
       assert(!isQuotaFull || isRight, 'a full quota stops exactly the writes that need room', () => [node.id, command.type]);
-    const answer = await propose(command).catch((error: unknown) => {
+    const response = propose(command);
+    referee.refusals.proposed(node.id, command, response);
+    const answer = await response.catch((error: unknown) => {
       const isFull = error instanceof RpcError && error.kind === 'STORAGE_FULL';
       checkQuota(!isFull || grows || node.disk.failed);
       throw error;

@@ -6,9 +6,11 @@ import type { NodeConnection, NodeDialer } from '../../../client/connection.ts';
 import { createNodeDialer } from '../../../client/dial.ts';
 import type { Runtime } from '../../../client/runtime.ts';
 import { MemberRoutes } from '../../../ops/cluster/member-routes.ts';
+import type { SessionRequestId } from '../../../store/kv/commands.ts';
 import { unreachableNode } from '../../../store/net/connect.ts';
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
+import { isCancellation } from '../../../store/wire/cancellation.ts';
 import { SimClock } from '../machine/clock.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { SIM_CLUSTER_ID, SIM_TOKENS } from '../machine/host.ts';
@@ -22,6 +24,8 @@ export const DEADLINE_TOLERANCE_MS = 5;
 /** Stands between the client and its connection to `node`, where it can see and change each request. */
 export type RequestTap = (node: string, send: NodeConnection['request']) => NodeConnection['request'];
 
+type NumberedParams = SessionRequestId & { readonly key?: string; readonly lease?: number };
+
 /** A simulated machine with one process, which runs the published client over the simulated network. */
 export class ClientMachine {
   readonly name: string;
@@ -32,6 +36,8 @@ export class ClientMachine {
   readonly limitedToken: AccessToken | undefined;
   /** A node to which a firewall rejects this machine's connections. */
   blockedNode: string | null = null;
+  /** Called with the first attempt under each sequence number. */
+  onWrite: ((method: string, params: NumberedParams) => void) | null = null;
   readonly #cluster: SimCluster;
   readonly #dialDirectly: NodeDialer;
   #routes: MemberRoutes | null = null;
@@ -50,11 +56,25 @@ export class ClientMachine {
     };
     this.dial = async (options) => {
       const connection = await (this.#routes?.dial ?? this.#dialDirectly)(options);
-      if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true) return connection;
+      if (cluster.nodes.get(asNodeId(new URL(options.url).hostname))?.folder.isStranger !== true)
+        return tapConnection(connection, options.url, this.#reportAttempts);
       // The reference model knows only one history, so it could not judge the answers of this node.
       connection.close();
       throw new RpcError('NO_QUORUM', { detail: `cannot reach ${options.url}: it runs on a foreign folder` });
     };
+  }
+
+  readonly #reportAttempts: RequestTap = (node, send) => (method, params, timeoutMs) => {
+    const response = send(method, params, timeoutMs);
+    if (!isNumbered(params) || isCancellation(method, params)) return response;
+    const logged = this.asLogged(params);
+    if (this.#cluster.referee.refusals.sent(node, logged, response)) this.onWrite?.(method, logged);
+    return response;
+  };
+
+  /** The log has the session's own id, of which a limited token knows only a cipher. */
+  asLogged(params: NumberedParams): NumberedParams {
+    return { ...params, session: this.limitedToken?.limits?.sessions.decrypt(params.session) ?? params.session };
   }
 
   /** The address of every machine that is a member, or may become one. */
@@ -86,18 +106,23 @@ export class ClientMachine {
 }
 
 export function withTap(dial: NodeDialer, tap: RequestTap): NodeDialer {
-  return async (options) => {
-    const connection = await dial(options);
-    return {
-      get open() {
-        return connection.open;
-      },
-      get stalledMs() {
-        return connection.stalledMs;
-      },
-      clusterId: connection.clusterId,
-      request: tap(new URL(options.url).hostname, (method, params, timeoutMs) => connection.request(method, params, timeoutMs)),
-      close: () => connection.close(),
-    };
+  return async (options) => tapConnection(await dial(options), options.url, tap);
+}
+
+function tapConnection(connection: NodeConnection, url: string, tap: RequestTap): NodeConnection {
+  return {
+    get open() {
+      return connection.open;
+    },
+    get stalledMs() {
+      return connection.stalledMs;
+    },
+    clusterId: connection.clusterId,
+    isReplaced: connection.isReplaced,
+    relayedBy: connection.relayedBy,
+    request: tap(new URL(url).hostname, (method, params, timeoutMs) => connection.request(method, params, timeoutMs)),
+    close: () => connection.close(),
   };
 }
+
+const isNumbered = (params: object): params is NumberedParams => 'sequence' in params && 'session' in params;

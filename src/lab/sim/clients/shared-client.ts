@@ -123,8 +123,7 @@ export class SharedClient {
     const { session, sequence, acknowledged, after, [OBSERVER]: observer, ...rest } = params;
     const order = after && { after: after.map((earlier) => earlier + base) };
     const request = { session, sequence: sequence + base, acknowledged: acknowledged + base, ...order };
-    // The log has the session's own id, of which a limited token knows only a cipher.
-    const logged = { ...request, session: this.machine.limitedToken?.limits?.sessions.decrypt(session) ?? session };
+    const logged = this.machine.asLogged(request);
     observer?.onSent(logged);
     try {
       return await send(method, { ...rest, ...(plants.request === undefined ? request : plants.request(request)) }, timeoutMs);

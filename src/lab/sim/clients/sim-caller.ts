@@ -148,7 +148,8 @@ export class SimCaller {
     const { queue } = cluster;
     const { action, callMs, givenUp } = operation;
     const path = action.type === 'get' || action.type === 'range' ? this.#drawPath() : {};
-    const tag = { [OBSERVER]: this.#observerOf(operation) };
+    const requests: SessionRequestId[] = [];
+    const tag = { [OBSERVER]: this.#observerOf(operation, requests) };
     let retry: RpcError['retry'];
     for (;;) {
       const attemptMs = this.isHurried && client.endsCallsBySignal ? HURRIED_MS : this.#behaviour.attemptMs;
@@ -164,13 +165,14 @@ export class SimCaller {
       ]);
       if (!(ended instanceof RpcError)) return ended;
       assert((ended.outcome === 'unknown') === (ended.retry !== undefined), 'an unknown outcome has retry()', () => ended);
+      if (ended.outcome === 'definite') cluster.referee.refusals.callFailed(action.type, requests.splice(0), ended);
       const isOver = givenUp.signal.aborted || queue.now - callMs >= this.#behaviour.patienceMs;
       if (isOver || !isTransient(ended)) return ended;
       retry = ended.retry;
     }
   }
 
-  #observerOf(operation: Operation): AttemptObserver {
+  #observerOf(operation: Operation, requests: SessionRequestId[]): AttemptObserver {
     const { cluster, monitor, random } = this.#options;
     const { action, callMs, givenUp } = operation;
     // The refusal of a feature is the right answer while a member has not reported it, so it counts as service.
@@ -179,6 +181,7 @@ export class SimCaller {
     };
     return {
       onSent: (request) => {
+        requests.push(request);
         operation.sent = { request, write: monitor.noteSent(request, { action, onRefusable }) };
       },
       onRefused: (request, { kind, outcome }) => {

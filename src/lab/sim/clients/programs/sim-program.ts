@@ -4,13 +4,15 @@ import { ClusterError } from '../../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 import type { ClusterClient } from '../../../../client/cluster-client.ts';
 import type { Mirror } from '../../../../client/recipes/mirror.ts';
+import type { SessionRequestId } from '../../../../store/kv/commands.ts';
 import type { SimCluster } from '../../machine/cluster.ts';
+import { isDefinite } from '../../refusal-monitor.ts';
 import { ClientMachine } from '../client-machine.ts';
 import { answerFillers, writeBeyondWindow } from '../last-write.ts';
 import { CallJudge, LONG_ENOUGH_MS } from './call-judge.ts';
 import { checkWatch, openCheckedMirror, showsState } from './observers.ts';
 import { MIRRORED_PREFIX, type ProgramKeys, programKeysOf } from './program-keys.ts';
-import { NOTHING_HELD, TASKS, type TaskContext } from './tasks.ts';
+import { NOTHING_HELD, type OwnWrites, TASKS, type TaskContext } from './tasks.ts';
 
 type TaskName = keyof typeof TASKS;
 
@@ -144,10 +146,22 @@ export class SimProgram {
       ttlMs,
       deadlineMs,
       call,
+      checkOutcome: (writes, run) => this.#checkOutcome(writes, run),
       fresh: () => `${this.machine.name}.${++this.#values}`,
       neverWritten: (value) => this.#neverWritten.push(value),
       holds: (lease) => this.#leases.push(lease),
     });
+  }
+
+  async #checkOutcome<T>({ lease, method }: OwnWrites, run: () => Promise<T>): Promise<T> {
+    const requests: SessionRequestId[] = [];
+    this.machine.onWrite = (sent, params) => {
+      if (sent === method && params.lease === lease) requests.push(params);
+    };
+    const ended = await run();
+    this.machine.onWrite = null;
+    if (isDefinite(ended)) this.#options.cluster.referee.refusals.callFailed(method, requests, ended);
+    return ended;
   }
 
   async #writeLast(): Promise<void> {

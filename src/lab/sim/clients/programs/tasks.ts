@@ -11,6 +11,12 @@ import { REPEATABLE_VALUE } from '../history.ts';
 import type { StoreModel } from '../store-model.ts';
 import type { ProgramKeys } from './program-keys.ts';
 
+/** Tells the writes of one call from those that its client makes in the background. */
+export interface OwnWrites {
+  readonly method: 'kv.txn' | 'lease.grant' | 'lease.revoke';
+  readonly lease?: number;
+}
+
 export interface TaskContext {
   readonly kv: ClusterClient;
   readonly model: StoreModel;
@@ -20,6 +26,8 @@ export interface TaskContext {
   readonly deadlineMs: number;
   /** Makes one call with the task's deadline. Resolves with its error if a fault can explain that. */
   readonly call: <T>(method: string, run: (options: CallOptions) => Promise<T>) => Promise<T | Error>;
+  /** For a call without a unique value. If `run` resolves with a definite error, none of its writes may ever change the store. */
+  readonly checkOutcome: <T>(writes: OwnWrites, run: () => Promise<T>) => Promise<T>;
   /** Returns a value that no other write has. */
   readonly fresh: () => string;
   /** Notes a value whose write has failed definitely, or a lease that the client must not leave behind at its end. */
@@ -77,6 +85,7 @@ const putWithRetryUnknown: Task = async (context) => {
       if (error instanceof ClusterError || error instanceof RpcError) return error;
       throw error;
     });
+    if (retried instanceof RpcError) checkWrite(context, value, retried);
     if (retried instanceof Error) return;
     assert(model.effectOf(value) !== null, 'retryUnknown() resolves the write that its caller means', () => ({ value, retried }));
   };
@@ -87,7 +96,9 @@ const count: Task = async (context) => {
   const { fresh, keys, kv, model } = context;
   const name = fresh();
   const increment = (value: string | null): string => `${Number.parseInt(value ?? '0', 10) + 1} by ${name}`;
-  const updated = await write(context, 'update', (options) => kv.update(keys.counter, increment, options));
+  const updated = await context.checkOutcome({ method: 'kv.txn' }, () =>
+    write(context, 'update', (options) => kv.update(keys.counter, increment, options)),
+  );
   const own = model.versionsOf(keys.counter).filter(({ kv: stored }) => stored?.value.endsWith(` by ${name}`));
   const facts = (): object => ({ updated, own });
   assert(own.length <= 1, 'an update is applied at most once', facts);
@@ -105,7 +116,9 @@ const read: Task = async ({ call, keys, kv, model, random }) => {
 
 const register: Task = async (context) => {
   const { fresh, keys, kv, ttlMs } = context;
-  const lease = await write(context, 'lease', (options) => kv.lease({ ttlMs, ...options }));
+  const lease = await context.checkOutcome({ method: 'lease.grant' }, () =>
+    write(context, 'lease', (options) => kv.lease({ ttlMs, ...options })),
+  );
   if (lease instanceof Error) return;
   assert(lease.validUntil > kv.runtime.clock.now(), 'a lease or lock is not lost when it is granted', () => lease.id);
   context.holds(lease.id);
@@ -116,13 +129,13 @@ const register: Task = async (context) => {
 };
 
 /** These methods have the client's default deadline, which a queue of writes may extend. */
-async function release({ model }: TaskContext, lease: number, run: () => Promise<void>): Promise<void> {
-  const isReleased = (): Promise<boolean> =>
-    run().then(
-      () => true,
-      (error: unknown) => (error instanceof RpcError ? false : Promise.reject(error)),
-    );
-  if ((await isReleased()) || (await isReleased())) assert(!model.leases.has(lease), NOTHING_HELD, () => lease);
+async function release({ checkOutcome, model }: TaskContext, lease: number, run: () => Promise<void>): Promise<void> {
+  const toError = (error: unknown): RpcError | Promise<never> => (error instanceof RpcError ? error : Promise.reject(error));
+  const ended = await checkOutcome({ method: 'lease.revoke', lease }, async () => {
+    const first = await run().catch(toError);
+    return first instanceof RpcError ? (first.retry ?? run)().catch(toError) : first;
+  });
+  assert(ended instanceof RpcError || !model.leases.has(lease), NOTHING_HELD, () => lease);
 }
 
 export const NOTHING_HELD = 'nothing stays held after a release or an orderly end';
