@@ -41,7 +41,7 @@ export function forCaller(error: unknown, retry?: WriteRetry): unknown {
 /** For a call whose writes leave nothing behind that the caller could use, whether they were applied or not. */
 export function asDefinite(error: unknown, detail: string): unknown {
   if (!(error instanceof RpcError) || error.outcome === 'definite') return error;
-  return new RpcError('NO_QUORUM', { ...error.data, detail });
+  return refusalIn(error) ?? new RpcError('NO_QUORUM', { ...error.data, detail });
 }
 
 /** For a step that has failed after an earlier write of the same call, about which its definite error says nothing. */
@@ -109,6 +109,13 @@ export function isLastingRefusal(error: unknown): error is RpcError {
   return (
     error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && error.cause instanceof RpcError && !isTransient(error.cause)
   );
+}
+
+/** The refusal that has ended a call, whatever its outcome is; null if waiting may help. */
+export function refusalIn(error: unknown): RpcError | null {
+  if (!(error instanceof RpcError)) return null;
+  if (error.outcome === 'unknown') return refusalIn(error.cause);
+  return isLasting(error) ? error : null;
 }
 
 /** Notes the error of a `retry()`. If its session is gone or its refusal lasts, the next one would fail in the same way. */

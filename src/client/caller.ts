@@ -49,7 +49,8 @@ export interface ClientCall {
 export interface AttemptGate {
   /** Returns the sequence numbers that the attempt must name in `after`, or null if it must `wait`. */
   begin(): readonly number[] | null;
-  wait(): Promise<void>;
+  /** Resolves with a refusal if that keeps an earlier write from ending. */
+  wait(): Promise<RpcError | undefined>;
   /** Called when an attempt has failed. `isUnderstood` is false if the node may not know the parameter `after`. */
   fail(isUnderstood: boolean): void;
 }
@@ -149,7 +150,8 @@ export class Caller {
       if (outcome.type === 'answer') return outcome.value;
       if (outcome.type === 'late') break;
       if (outcome.type === 'held') {
-        await call.gate?.wait();
+        const refusal = await call.gate?.wait();
+        if (refusal !== undefined) throw attempts().finalError(refusal);
         continue;
       }
       // All nodes may be far away, so the next one gets more time.
@@ -333,7 +335,7 @@ class Attempts {
     // A single node that rejects the client's token may be another program on an old port. If all nodes reject it, the token is
     // wrong. If all are at their limit of connections, more attempts would only add to their load.
     const isRefusedByAll = this.#refusedBy.size >= this.#finder.endpoints.length;
-    if (isRefusedByAll || this.#call.once) throw this.#finalError(error);
+    if (isRefusedByAll || this.#call.once) throw this.finalError(error);
     return this.#prepareRetry(endpoint, wasTried);
   }
 
@@ -341,11 +343,11 @@ class Attempts {
   #onErrorResponse(endpoint: NodeEndpoint, error: RpcError, wasTried: boolean): Promise<void> | undefined {
     if (isUnknownToNode(this.#call, error.kind)) {
       const detail = explainMemberBlockingFeatures({ id: endpoint.id ?? endpoint.url, isOlder: true });
-      throw this.#finalError(new RpcError('UPGRADE_NEEDED', { detail }));
+      throw this.finalError(new RpcError('UPGRADE_NEEDED', { detail }));
     }
     switch (this.#reaction(error.kind)) {
       case 'give-up':
-        throw this.#finalError(error);
+        throw this.finalError(error);
       case 'follow-hint':
         return this.#followHint(endpoint, error, wasTried);
       case 'ask-around':
@@ -384,7 +386,7 @@ class Attempts {
     try {
       return await this.#finder.locate(this.#call.deadline);
     } catch (error) {
-      throw error instanceof RpcError ? this.#finalError(error) : error;
+      throw error instanceof RpcError ? this.finalError(error) : error;
     }
   }
 
@@ -415,7 +417,7 @@ class Attempts {
     return new RpcError(kind, { ...this.#last?.data, ...reason, detail: `${end}; nothing was changed.${detail}` });
   }
 
-  #finalError(error: RpcError): Error {
+  finalError(error: RpcError): Error {
     if (!this.#call.changes) return error;
     if (error.kind === 'SESSION_EXPIRED') return this.#maybeApplied ? error : new WriteSessionExpiredError();
     if (!this.#maybeApplied || isConclusive(this.#call, error)) return error;

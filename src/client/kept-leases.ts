@@ -5,6 +5,7 @@
 
 import type { Clock } from '../base/clock.ts';
 import { SerializableError } from '../base/cluster-error.ts';
+import type { RpcError } from '../base/errors.ts';
 import { LIMITS } from '../base/limits.ts';
 import type { WriteRetry } from '../base/write-retry.ts';
 import type { RouteOptions } from './call.ts';
@@ -15,6 +16,7 @@ import {
   forCaller,
   mapWrite,
   noteFailedRetry,
+  refusalIn,
   retryAfterCloseError,
 } from './call-errors.ts';
 import { checkCalls } from './check-calls.ts';
@@ -104,6 +106,8 @@ export class LeaseRenewer {
   /** Leases that have ended here while the store may still have them, each with its revocation if one is in progress. */
   readonly #unrevoked = new Map<KeptLease, Promise<void> | null>();
   readonly #gone = new WeakSet<KeptLease>();
+  /** The latest refusal since a lease was last renewed. It only explains a loss, and does not stop the renewals. */
+  readonly #refusals = new WeakMap<KeptLease, RpcError>();
   #cancelTimer: () => void = () => {};
   #isClosed = false;
 
@@ -172,7 +176,7 @@ export class LeaseRenewer {
    * Does nothing after `close`.
    * @internal
    */
-  async revoke(lease: KeptLease, reason: string, options: RouteOptions = {}): Promise<void> {
+  async revoke(lease: KeptLease, reason: string, options: RouteOptions = {}, cause?: unknown): Promise<void> {
     if (this.#isClosed || this.#gone.has(lease)) return;
     this.#leases.delete(lease);
     if (this.#leases.size === 0) this.#cancelTimer();
@@ -181,7 +185,7 @@ export class LeaseRenewer {
     const shared = options.deadlineMs == null && options.signal == null ? this.#unrevoked.get(lease) : null;
     const revoking = shared ?? this.#sendRevocation(lease, options);
     this.#unrevoked.set(lease, revoking);
-    lease.end(reason);
+    lease.end(reason, cause === undefined ? undefined : { cause });
     try {
       await revoking;
     } catch (error) {
@@ -243,7 +247,9 @@ export class LeaseRenewer {
       if (lease.validUntil <= now) {
         this.#leases.delete(lease);
         this.#noteUnrevoked(lease);
-        lease.end(`lease ${lease.id} was not kept alive within ${lease.ttlMs} ms: no leader was reached`);
+        const cause = this.#refusals.get(lease);
+        const why = cause?.message ?? 'no leader was reached';
+        lease.end(`lease ${lease.id} was not kept alive within ${lease.ttlMs} ms: ${why}`, cause && { cause });
       } else if (lease.renewAt <= now + lease.ttlMs * SHARED_CALL_SHARE) {
         // No renewal of this lease is due while the one being sent is in flight.
         lease.renewAt = lease.validUntil;
@@ -265,10 +271,13 @@ export class LeaseRenewer {
       );
       for (const [at, lease] of leases.entries()) {
         if (!this.#leases.has(lease)) continue;
+        this.#refusals.delete(lease);
         if (remaining[at] !== null) lease.renewed(sentAt);
         else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has expired or was revoked`);
       }
-    } catch {
+    } catch (error) {
+      const refusal = refusalIn(error);
+      if (refusal !== null) for (const lease of leases) this.#refusals.set(lease, refusal);
       // A failed renewal is retried after a short pause. A lease that expires before that ends without another call.
       const retryAt = this.#clock.now() + Math.max(MIN_RETRY_MS, shortest * SHARED_CALL_SHARE);
       for (const lease of leases) lease.renewAt = retryAt;

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { CancelTimer, Clock } from '../base/clock.ts';
 import { LIMITS } from '../base/limits.ts';
 import { sameUrl } from '../base/same-url.ts';
+import { refusalIn } from './call-errors.ts';
 import type { NodeConnection } from './connection.ts';
 import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
@@ -124,7 +125,7 @@ export class LeaderFinder {
     return this.#relay?.endpoint === endpoint;
   }
 
-  /** Searches until it finds the leader. Null at the deadline. Throws when all nodes refuse the token. */
+  /** Searches until it finds the leader. Null at the deadline. Throws when the nodes refuse this client. */
   async locate(deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     for (
       let pauseMs = FIRST_PAUSE_MS;
@@ -138,7 +139,8 @@ export class LeaderFinder {
       if (this.#pool.closed) break;
       // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
       // step.
-      await this.#pace.rest(deadline, jitter(this.#pool.runtime, pauseMs));
+      const refusal = await this.#pace.rest(deadline, jitter(this.#pool.runtime, pauseMs));
+      if (refusal !== undefined && this.#target === null) throw refusal;
     }
     return this.#target;
   }
@@ -402,6 +404,9 @@ export class LeaderFinder {
     if (leader !== null) this.#aimAt(leader);
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
     else this.#widenSearch();
+    // A survey that is refused may take no time, so the calls that wait for the next one would never join any.
+    const refusal = refusalIn(survey.refusal);
+    if (refusal !== null) this.#pace.wakeAll(refusal);
     return survey;
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
-import type { ClientDeadline } from './deadline.ts';
+import type { RpcError } from '../base/errors.ts';
+import { type ClientDeadline, TIMED_OUT } from './deadline.ts';
 
 /** An election takes less than this. In a longer outage, surveys are spaced by a sixteenth of its length, up to the next value. */
 const LONG_OUTAGE_MS = 1_200;
@@ -18,7 +19,7 @@ const PROMISED_GAP_MS = 500;
  */
 export class SurveyPace {
   readonly #clock: Clock;
-  readonly #resting = new Set<() => void>();
+  readonly #resting = new Set<(refusal?: RpcError) => void>();
   /** When the first survey began after which the leader has answered no call; null if there is none. */
   #searchingSince: number | null = null;
   /** When the last survey ended; null while one runs. */
@@ -40,16 +41,18 @@ export class SurveyPace {
   }
 
   /** Waits until the next survey is due, and for at least `leastMs`. News and `wakeAll` end the wait early. */
-  async rest(deadline: ClientDeadline, leastMs: number): Promise<void> {
-    if (this.#hasNews) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
+  async rest(deadline: ClientDeadline, leastMs: number): Promise<RpcError | undefined> {
+    if (this.#hasNews) return undefined;
+    const { promise, resolve } = Promise.withResolvers<RpcError | undefined>();
     this.#resting.add(resolve);
-    await deadline.within(promise, Math.max(leastMs, this.gapMs));
+    const ended = await deadline.within(promise, Math.max(leastMs, this.gapMs));
     this.#resting.delete(resolve);
+    return ended === TIMED_OUT ? undefined : ended;
   }
 
-  wakeAll(): void {
-    for (const wake of this.#resting) wake();
+  /** Each waiting `rest` resolves with `refusal`. */
+  wakeAll(refusal?: RpcError): void {
+    for (const wake of this.#resting) wake(refusal);
   }
 
   onSurveyBegun(): void {

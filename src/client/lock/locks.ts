@@ -225,16 +225,16 @@ export class Locks {
   }
 
   /** If this fails, the lease expires later. */
-  #revokeQuietly(lease: KeptLease, reason: string): Promise<void> {
-    return this.#renewer.revoke(lease, reason, { isBackground: true }).catch(() => undefined);
+  #revokeQuietly(lease: KeptLease, reason: string, cause?: unknown): Promise<void> {
+    return this.#renewer.revoke(lease, reason, { isBackground: true }, cause).catch(() => undefined);
   }
 
   /** Tells the holder or waiter when its claim is gone, or cannot be observed. */
   async #guard(claim: Claim, lease: KeptLease): Promise<void> {
-    const reason = await waitUntilGone(this.#kv, claim, claim.createRevision, lease.signal).then(
-      () => lossOf(claim),
-      (error: unknown) => `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}`,
+    const { cause, reason } = await waitUntilGone(this.#kv, claim, claim.createRevision, lease.signal).then(
+      () => ({ cause: undefined, reason: lossOf(claim) }),
+      (error: unknown) => ({ cause: error, reason: `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}` }),
     );
-    await this.#revokeQuietly(lease, reason);
+    await this.#revokeQuietly(lease, reason, cause);
   }
 }

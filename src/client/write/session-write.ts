@@ -6,7 +6,7 @@ import { cancellationKeyOf } from '../../store/wire/cancellation.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
-import { CLIENT_CLOSED, SUPERSEDED, toAbortError } from '../call-errors.ts';
+import { CLIENT_CLOSED, refusalIn, SUPERSEDED, toAbortError } from '../call-errors.ts';
 import { type AttemptGate, type Caller, type ClientCall, mayMeanUnknownParameter, WriteSessionExpiredError } from '../caller.ts';
 import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { Runtime } from '../runtime.ts';
@@ -57,6 +57,9 @@ export interface WriteTime {
   readonly hasOwnDeadline: boolean;
 }
 
+/** Resolves when a write may be able to continue, or with the refusal that ends its wait. */
+type Change = Promise<RpcError | undefined>;
+
 type Resolution = { readonly result: unknown } | { readonly error: unknown };
 
 /**
@@ -66,7 +69,8 @@ type Resolution = { readonly result: unknown } | { readonly error: unknown };
  * cancelled when a later write conflicts with it, or when the session runs short of numbers. For that, the client sends a
  * command without effect under the same number, and the store applies whichever of the two arrives first. If that was the write,
  * the client fetches its result for a later retry. Otherwise, a retry sends the write under a new number, unless a later write has
- * superseded it.
+ * superseded it. If the cancellation meets a lasting refusal, the writes that wait for it fail with that refusal. It is not
+ * remembered, since its cause may go away, so the next write starts another cancellation.
  */
 export class SessionWrite {
   readonly request: WriteRequest;
@@ -118,7 +122,18 @@ export class SessionWrite {
     // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. Each starts in a microtask, so
     // that the stack does not overflow.
     const cancelling = Promise.resolve().then(() => this.#cancel({ deadline, hasOwnDeadline: true }));
-    this.#alone(cancelling).catch(() => runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel()));
+    this.#alone(cancelling).catch((error: unknown) => {
+      const refusal = refusalIn(error);
+      // A refusal may need no I/O, and a loop that repeats its write must not keep timers and sockets from running.
+      if (refusal !== null) runtime.clock.nextTurn(() => this.#refuseWaiters(refusal));
+      runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel());
+    });
+  }
+
+  #refuseWaiters(refusal: RpcError): void {
+    if (!this.isInDoubt) return;
+    this.#context.order.refuseDependents(this.#place, refusal);
+    this.#context.session.wakeAll(refusal);
   }
 
   #alone<T>(work: Promise<T>): Promise<T> {
@@ -241,7 +256,8 @@ export class SessionWrite {
     while (order.predecessorsOf(this.#place, null, this.#mayPipeline && session.room > RESERVED_NUMBERS) === null) {
       // One forgotten write would otherwise make the next ones take a round trip each, until they have used up the reserve.
       if (session.room <= RESERVED_NUMBERS) for (const write of inDoubt) write.startCancel();
-      if (!caller.isClosed) await this.#wait(this.#nextChange(), time);
+      const refusal = caller.isClosed ? undefined : await this.#wait(this.#nextChange(), time);
+      if (refusal !== undefined) throw refusal;
       if (time.deadline.remainingMs > 0 && !caller.isClosed) continue;
       throw this.#neverSent(time.deadline, 'It waited for earlier writes to the same key.');
     }
@@ -251,16 +267,17 @@ export class SessionWrite {
     return this.request.changes && this.#context.runtime.clock.now() >= this.#context.pipelinesFrom;
   }
 
-  #nextChange(): Promise<void> {
+  #nextChange(): Change {
     return new Promise((resolve) => {
       this.#place.wake = resolve;
     });
   }
 
-  async #wait(change: Promise<void>, { deadline, hasOwnDeadline }: WriteTime): Promise<void> {
-    await deadline.within(change);
+  async #wait(change: Change, { deadline, hasOwnDeadline }: WriteTime): Change {
+    const ended = await deadline.within(change);
     // A long queue that moves is not a failure of the cluster.
     if (!hasOwnDeadline) deadline.countFrom(this.#context.advancedAt);
+    return ended === TIMED_OUT ? undefined : ended;
   }
 
   #call(
@@ -274,7 +291,7 @@ export class SessionWrite {
     const { changes } = this.request;
     const request = this.#ticket?.request;
     assert(request !== undefined, 'a write is sent with a sequence number');
-    let change: Promise<void> | null = null;
+    let change: Change | null = null;
     let hasStoppedPipelining = false;
     const gate: AttemptGate = {
       begin: () => {
@@ -286,7 +303,7 @@ export class SessionWrite {
       wait: async () => {
         // The write leaves the write window, since a blocker may need the space.
         options.onFull?.();
-        if (change !== null) await this.#wait(change, time);
+        return change === null ? undefined : await this.#wait(change, time);
       },
       fail: (isUnderstood) => {
         place.inFlight = null;

@@ -34,8 +34,8 @@ export interface Place {
   isOvertaken: boolean;
   /** The identity of the attempt in flight, if later writes may name it in `after`. */
   inFlight: SessionRequestId | null;
-  /** Called when the write may be able to continue. */
-  wake: (() => void) | null;
+  /** Called when the write may be able to continue, or with the refusal that keeps one of its blockers from ending. */
+  wake: ((refusal?: RpcError) => void) | null;
   /** Starts to cancel the write while its outcome is unknown. */
   cancel: (() => void) | null;
 }
@@ -134,6 +134,16 @@ export class WriteOrder {
     place.cancel = cancel;
     this.#blocked.delete(place);
     for (const dependent of place.dependents) dependent.wake?.();
+  }
+
+  /** The cancellation of the write was refused. That ends the wait of all writes behind it. */
+  refuseDependents({ dependents }: Place, refusal: RpcError): void {
+    const behind = new Set(dependents);
+    // The loop also visits the writes that it adds.
+    for (const place of behind) {
+      place.wake?.(refusal);
+      for (const later of place.dependents) behind.add(later);
+    }
   }
 
   /** The write is retried. It must be `unknown` or `cancelled`. */

@@ -14,7 +14,7 @@ export class ClientWriteSession {
   readonly #onFull: () => void;
   readonly #numbers: SessionNumbers;
   #opening: Promise<void> | null = null;
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: ((refusal?: RpcError) => void)[] = [];
 
   /**
    * `open` requests a new write session and resolves to its id, within its own deadline. `onFull` is called when a write
@@ -43,7 +43,7 @@ export class ClientWriteSession {
 
   /**
    * Waits for the session and sequence number of the next write; null at the deadline. Rejects with the RpcError that
-   * prevented a new session, or with OVERLOADED when too many writes wait. In all these cases nothing was sent.
+   * prevented a new session or a free number, or with OVERLOADED when too many writes wait. Nothing was sent then.
    */
   async ticket(deadline: ClientDeadline): Promise<WriteTicket | null> {
     while (deadline.remainingMs > 0 && !this.#isClosed()) {
@@ -63,8 +63,9 @@ export class ClientWriteSession {
     this.wakeAll();
   }
 
-  wakeAll(): void {
-    for (const wake of this.#waiting.splice(0)) wake();
+  /** With a `refusal`, the writes that wait for a sequence number fail. */
+  wakeAll(refusal?: RpcError): void {
+    for (const wake of this.#waiting.splice(0)) wake(refusal);
   }
 
   /** All waiting writes share one attempt to open the session, so the attempt has its own deadline. */
@@ -88,12 +89,11 @@ export class ClientWriteSession {
     if (this.#waiting.length >= LIMITS.proposalQueue) {
       throw new RpcError('OVERLOADED', { detail: `More than ${LIMITS.proposalQueue} writes of this client are queued.` });
     }
-    let wake = (): void => undefined;
-    const room = new Promise<void>((resolve) => {
-      wake = resolve;
-      this.#waiting.push(resolve);
-    });
-    if ((await deadline.within(room)) !== TIMED_OUT) return;
+    const { promise: room, resolve: wake } = Promise.withResolvers<RpcError | undefined>();
+    this.#waiting.push(wake);
+    const ended = await deadline.within(room);
+    if (ended instanceof RpcError) throw ended;
+    if (ended !== TIMED_OUT) return;
     const index = this.#waiting.indexOf(wake);
     if (index >= 0) this.#waiting.splice(index, 1);
     // The write was woken just as it timed out, so its free sequence number goes to the next waiting write.

@@ -11,11 +11,15 @@ import { createSimNodeIds, simUrlOf } from '../../../src/lab/sim/machine/node-se
 import type { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { listMemberIds } from '../../../src/store/raft/quorum.ts';
 import { parseRpcResult } from '../../../src/store/wire/check.ts';
+import { OldClient } from './old-client.ts';
 import { BACKUP_KEYS, type Command, operate } from './operator.ts';
 import { type Machine, World } from './world.ts';
 
 /** No old cluster of a run reaches this revision, and every new one begins above it. */
 const NEW_REVISIONS = 1_000_000;
+
+/** From this seed on, a client lives through the change. Waiting for the end of its lease makes a run longer. */
+export const FIRST_SEED_WITH_OLD_CLIENT = 101;
 
 const LAST_ATTEMPT_MS = 30_000;
 /** More calls than a command makes. */
@@ -39,9 +43,11 @@ export class RecoveryRun {
   #operators = 0;
   #hasRestored = false;
   readonly #lostVolumes = new Map<Machine, SimFolder>();
+  readonly #hasOldClient: boolean;
 
   constructor(seed: number) {
     this.world = new World(seed);
+    this.#hasOldClient = seed >= FIRST_SEED_WITH_OLD_CLIENT;
     this.#command = this.world.pick(['recover', 'recover', 'restore', 'restore', 'replace']);
   }
 
@@ -51,12 +57,16 @@ export class RecoveryRun {
     const ids = createSimNodeIds(world.pick([1, 2, 3, 3, 3, 4, 4, 5]));
     for (const id of ids) void this.#write(world.add(id, ids, false));
     await world.until('the first writes succeed', () => this.#keys.length > 2 && this.#serving.length === ids.length);
+    const oldClient = this.#hasOldClient ? new OldClient(world) : null;
+    await oldClient?.begin();
     if (this.#command === 'recover') await this.#loseMost();
     else await (this.#command === 'restore' ? this.#loseAll() : this.#loseOne());
     if (world.chance(0.25)) await this.#interruptEveryStep();
     else for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
     await this.#finish();
     const isNew = this.#serving.some(isInNewCluster);
+    if (isNew) await oldClient?.expectRefusals();
+    oldClient?.stop();
     if (isNew) await this.#continue();
     await this.#expectNewClients();
     return isNew;

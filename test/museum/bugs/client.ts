@@ -60,7 +60,7 @@ export const CLIENT_BUGS: readonly Bug[] = [
     edits: [
       { file: 'store/net/access/limited-calls.ts', find: 'if (isCancellation(method, params) &&', replace: 'if (false &&' },
     ],
-    caught: { by: 'simulation', breaks: /beyond its window|makes progress/, variesClients: true },
+    caught: { by: 'simulation', breaks: /beyond its window|makes progress|a token may do/, variesClients: true },
   },
   {
     name: 'abort-hides-silence',
