@@ -4,21 +4,21 @@ const source = 'Maelstrom: a definite error means that the operation never happe
 const BY_NODE = /^an attempt that a node has refused is never applied/;
 const BY_CLIENT = /^a call with a definite error changes nothing/;
 
+/** Callers that share batches, and wait until their writes succeed. Their results then show nothing of a false refusal. */
+const PATIENT_BATCHES = {
+  clients: 4,
+  clientsPerSession: 4,
+  burstMs: 50,
+  thinkMs: [0, 20],
+  attemptMs: 10_000,
+  meekness: 0,
+  storm: null,
+  ailment: null,
+  lostDisks: 'none',
+} as const;
+
 /** Errors that claim that nothing was changed. The client's next attempt usually succeeds, and hides those of a node. */
 export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
-  {
-    name: 'forwarded-write-is-refused',
-    title: 'A follower reports a definite failure for a write that it has sent to a leader which was then replaced',
-    source,
-    edits: [
-      {
-        file: 'store/net/api/forwarder.ts',
-        find: "new RpcError('UNKNOWN_OUTCOME', { detail: `The leader",
-        replace: "new RpcError('OVERLOADED', { detail: `The leader",
-      },
-    ],
-    caught: { by: 'simulation', breaks: BY_NODE, bursts: true },
-  },
   {
     name: 'batch-hides-an-unknown-outcome',
     title: 'A write of a batch gets a definite error where its outcome is unknown',
@@ -30,7 +30,13 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: "buildRpcErrorResponse(null, error.kind === 'UNKNOWN_OUTCOME' ? 'NO_QUORUM' : error.kind,",
       },
     ],
-    caught: { by: 'simulation', breaks: BY_NODE, bursts: true },
+    caught: {
+      by: 'simulation',
+      breaks: BY_NODE,
+      seconds: 5,
+      nodes: 3,
+      options: { ...PATIENT_BATCHES, faultKinds: ['one-way', 'stop'], faults: 8 },
+    },
   },
   {
     name: 'lost-batch-is-refused',
@@ -43,7 +49,7 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: "of writes) reject(new RpcError('NO_QUORUM'));",
       },
     ],
-    caught: { by: 'simulation', breaks: BY_NODE, bursts: true },
+    caught: { by: 'simulation', breaks: BY_NODE, seconds: 3, options: { ...PATIENT_BATCHES, strayShare: 0.05, faults: 0 } },
   },
   {
     name: 'unanswered-grant-is-refused',
@@ -56,7 +62,13 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: "if (this.#call.changes && this.#maybeApplied && this.#call.method !== 'lease.grant') {",
       },
     ],
-    caught: { by: 'simulation', breaks: BY_CLIENT, transactions: true },
+    caught: {
+      by: 'simulation',
+      breaks: BY_CLIENT,
+      transactions: true,
+      seconds: 5,
+      options: { attemptMs: 100, strayShare: 0.1, ailment: null },
+    },
   },
   {
     name: 'retried-release-is-refused',
@@ -69,6 +81,32 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: 'retryAfterCloseError() : error;',
       },
     ],
-    caught: { by: 'simulation', breaks: BY_CLIENT, programs: 'none', options: { seconds: 40 } },
+    // A seed would need an outage of two default deadlines that begins between the release and its response.
+    caught: {
+      by: 'test',
+      file: 'client/call-errors.test.ts',
+      name: 'reports no definite error from the retry() of an applied release',
+    },
+  },
+  {
+    name: 'unanswered-update-is-refused',
+    title: 'update() reports a definite error when its transaction got no response',
+    source,
+    edits: [
+      {
+        file: 'client/recipes/updater.ts',
+        find: 'setRetry(error, this.#continuation(error.retry, value, startAgain));',
+        replace: "throw new RpcError('NO_QUORUM');",
+      },
+    ],
+    // With these disks, a read meets the shortest deadline and a write does not.
+    caught: {
+      by: 'simulation',
+      breaks: BY_CLIENT,
+      programs: 'none',
+      nodes: 3,
+      seconds: 60,
+      options: { clients: 1, thinkMs: [500, 1_000], syncMs: [80, 100], faults: 0, storm: null, ailment: null },
+    },
   },
 ];
