@@ -14,6 +14,7 @@ import type {
   WatchOptions,
   WatchQuery,
   WriteOptions,
+  Written,
 } from './kv-types.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -37,6 +38,12 @@ export type Call = <M extends RpcMethodName>(
   options: RouteOptions,
 ) => Promise<RpcMethodResult<M>>;
 
+/** Makes unordered puts within the limits of one batch. Each has its own revision and outcome. */
+export type PutBatch = (
+  puts: readonly RpcMethodParamsInput<'kv.put'>[],
+  options: CallOptions,
+) => Promise<readonly PromiseSettledResult<Written>[]>;
+
 /** The interface that a store implements to get a `KvClient`. */
 export interface Backend {
   readonly call: Call;
@@ -46,6 +53,8 @@ export interface Backend {
   readonly runtime?: Runtime;
   /** Absent if the store has no sessions. */
   readonly retryUnknown?: (options: RetryUnknownOptions) => Promise<RetriedWrite | null>;
+  /** Absent if the store has no batches. It does not pass through `call`, so a wrapper has it only if it passes it on. */
+  readonly putBatch?: PutBatch | undefined;
 }
 
 export type CallTable = {

@@ -4,7 +4,7 @@ import type { Revision } from '../base/brand.ts';
 import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
-import type { Backend, Call, RouteOptions } from './call.ts';
+import type { Backend, Call, PutBatch, RouteOptions } from './call.ts';
 import { mapWrite } from './call-errors.ts';
 import type {
   CallOptions,
@@ -61,6 +61,11 @@ export class KvClient {
   }
 
   /** @internal */
+  get putBatch(): PutBatch | undefined {
+    return this.#backend.putBatch;
+  }
+
+  /** @internal */
   call<M extends RpcMethodName>(
     method: M,
     params: RpcMethodParamsInput<M>,
@@ -71,7 +76,7 @@ export class KvClient {
 
   /** @internal A client of the same store whose calls pass through `around`. */
   wrap(around: (call: Call) => Call, replaced: Partial<Backend> = {}): KvClient {
-    return new KvClient({ ...this.#backend, call: around(this.#backend.call), ...replaced });
+    return new KvClient({ ...this.#backend, call: around(this.#backend.call), putBatch: undefined, ...replaced });
   }
 
   /**

@@ -121,7 +121,7 @@ it.each([
 });
 
 it('has a signature for every public method', () => {
-  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'runtime', 'openSession'];
+  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'putBatch', 'runtime', 'openSession'];
   const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
   expect(new Set(methods)).toEqual(new Set([...Object.keys(CLIENT_SIGNATURES), ...internal]));
 });

@@ -7,7 +7,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
-import type { RetryUnknownOptions, RouteOptions } from '../call.ts';
+import type { PutBatch, RetryUnknownOptions, RouteOptions } from '../call.ts';
 import {
   failInNextTurn,
   forCaller,
@@ -22,6 +22,7 @@ import { ClientDeadline } from '../deadline.ts';
 import type { CallOptions, RetriedWrite } from '../kv-client.ts';
 import type { Runtime } from '../runtime.ts';
 import { footprintOf, NO_KEYS } from './footprint.ts';
+import { putBatch } from './put-batch.ts';
 import { SessionWrite, type WriteContext, type WriteTime } from './session-write.ts';
 import { WriteOrder } from './write-order.ts';
 import { ClientWriteSession } from './write-session.ts';
@@ -114,6 +115,12 @@ export class ExactlyOnceWriter {
       this.#endCall();
     }
   }
+
+  readonly putBatch: PutBatch = (puts, options) => {
+    const time = this.#timeOf(options);
+    this.#pendingCount += 1;
+    return putBatch(this.#context, puts, time).finally(() => this.#endCall());
+  };
 
   /** Retries the only write whose outcome is unknown to the program. Null if there is none. */
   async retryUnknown({ takesNewest = false, ...options }: RetryUnknownOptions): Promise<RetriedWrite | null> {

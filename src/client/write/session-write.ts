@@ -114,6 +114,13 @@ export class SessionWrite {
     return await this.#alone(this.run(time));
   }
 
+  /** Takes over a write whose first attempt, in a batch, may have been applied. */
+  adopt(ticket: WriteTicket, time: WriteTime): Promise<unknown> {
+    this.#ticket = ticket;
+    this.#context.inDoubt.add(this);
+    return this.retry(time);
+  }
+
   /** Finds out the outcome in the background, and makes sure that the write cannot be applied later. */
   startCancel(): void {
     const { caller, runtime } = this.#context;

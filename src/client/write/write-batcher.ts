@@ -62,6 +62,8 @@ export class WriteBatcher {
         this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject });
       });
     }
+    if (method === 'kv.batch' && (this.#maxWrites === 1 || this.#clock.now() < this.#batchesFrom))
+      return Promise.reject(new RpcError('METHOD_NOT_FOUND'));
     if (!READ_METHODS.includes(method)) this.#flush();
     return this.#send(method, params, timeoutMs);
   }

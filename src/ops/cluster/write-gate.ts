@@ -49,7 +49,7 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
         if (!isReadOnly(method)) assertWritable(gate);
         return call(method, params, options);
       },
-      { retryUnknown: gated((options) => kv.retryUnknown(options)) },
+      { retryUnknown: gated((options) => kv.retryUnknown(options)), putBatch: kv.putBatch && gated(kv.putBatch) },
     );
   const { kvAt } = driver;
   return {

@@ -29,7 +29,8 @@ export class ImportPace {
     return Math.min(FIRST_WINDOW_UNITS + this.#totalUnits, MAX_WINDOW_UNITS);
   }
 
-  get transactionUnits(): number {
+  /** The size of one transaction or batch. */
+  get groupUnits(): number {
     return clamp((this.#acknowledged.perSecond * TRANSACTION_MS) / 1_000, MIN_TRANSACTION_UNITS, LIMITS.batchUnits);
   }
 

@@ -1,12 +1,14 @@
 /**
  * Writes imported records with many in flight, and tracks up to which position of the file all of them are acknowledged. Each
- * write is a group of consecutive records: one put, which the client sends in a batch with others, or a transaction of several.
+ * write is a group of consecutive records: a batch of puts, a transaction, or a single put.
  */
 
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { clamp } from '../../base/numbers.ts';
 import type { RouteOptions } from '../../client/call.ts';
 import type { GrantedLease, KvClient } from '../../client/kv-client.ts';
+import { encodeWireValue } from '../../client/values.ts';
 import { IMPORT_START_POSITION, type ImportPosition, type VerificationKey } from './checkpoint.ts';
 import type { ImportRecord, Place } from './formats/items.ts';
 import { ImportPace } from './import-pace.ts';
@@ -34,9 +36,11 @@ interface Slot {
 interface Group {
   readonly first: ImportRecord & Place;
   /** By key, since a transaction may write a key only once. All have the lease of the first. */
-  readonly records: Map<string, { readonly value: string; readonly slot: Slot }>;
+  readonly records: Map<string, { readonly record: ImportRecord & Place; readonly slot: Slot }>;
   units: number;
 }
+
+type Outcome = PromiseSettledResult<{ readonly revision: number }>;
 
 export class Importer {
   readonly #kv: KvClient;
@@ -66,7 +70,9 @@ export class Importer {
   constructor(kv: KvClient, options: KeyValueImportOptions) {
     this.#kv = kv;
     this.#options = options;
-    this.#groupSize = options.transactions ? LIMITS.transactionOperations : 1;
+    // The next batch is under way while the nodes write one.
+    const batchSize = kv.putBatch === undefined ? 1 : clamp(Math.floor(options.inFlight / 2), 1, LIMITS.batchWrites);
+    this.#groupSize = options.transactions ? LIMITS.transactionOperations : batchSize;
     this.#maxInFlight = options.transactions ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT) : options.inFlight;
     this.#pace = new ImportPace(kv.runtime.clock.now());
     this.#position = options.start ?? IMPORT_START_POSITION;
@@ -111,15 +117,17 @@ export class Importer {
 
   /** Waits first for a pending write of the same key. The record is sent when its group is full. */
   async put(item: ImportRecord & Place): Promise<void> {
-    if (this.#group !== null && !fits(item, this.#group, this.#pace.transactionUnits)) await this.flush();
+    if (this.#group !== null && !fits(item, this.#group, this.#pace.groupUnits)) await this.flush();
     while (this.#busyKeys.has(item.key)) await this.#waitForSlot();
     if (this.stopped) return;
     const slot: Slot = { position: { offset: item.end, line: item.line }, done: false };
     this.#slots.push(slot);
     this.#group ??= { first: item, records: new Map(), units: 0 };
-    this.#group.records.set(item.key, { value: item.value, slot });
+    this.#group.records.set(item.key, { record: item, slot });
     this.#group.units += unitsOf(item);
-    if (this.#group.records.size === this.#groupSize) await this.flush();
+    // Its lease may expire between two puts of a batch, and only the later ones would then need a new one.
+    const isSingle = item.lease !== undefined && !this.#options.transactions;
+    if (isSingle || this.#group.records.size === this.#groupSize) await this.flush();
   }
 
   /** Sends the records that wait for more. It waits first while too many are in flight. */
@@ -127,8 +135,10 @@ export class Importer {
     const group = this.#group;
     if (group === null) return;
     this.#group = null;
-    while (this.#inFlight >= this.#maxInFlight || this.#inFlightUnits >= this.#pace.windowUnits) await this.#waitForSlot();
-    if (!this.stopped) void this.#write(group);
+    const writes = this.#options.transactions ? 1 : group.records.size;
+    while (this.#inFlight + writes > this.#maxInFlight || this.#inFlightUnits >= this.#pace.windowUnits)
+      await this.#waitForSlot();
+    if (!this.stopped) void this.#write(group, writes);
   }
 
   /** Marks an invalid record of the import file as finished, so that the checkpoint's position can advance past it. */
@@ -142,36 +152,54 @@ export class Importer {
     while (this.#inFlight > 0) await this.#waitForSlot();
   }
 
-  async #write(group: Group): Promise<void> {
-    const { first, records, units } = group;
-    this.#inFlight += 1;
+  async #write(group: Group, writes: number): Promise<void> {
+    const { records, units } = group;
+    this.#inFlight += writes;
     this.#inFlightUnits += units;
     for (const key of records.keys()) this.#busyKeys.add(key);
-    try {
-      const { revision } = await (first.lease === undefined ? this.#send(group, {}) : this.#sendWithLease(group, first.lease));
-      for (const [key, { slot }] of records) {
-        slot.written = { key, revision };
+    const outcomes = await this.#outcomesOf(group).catch((reason: unknown): Outcome[] => [{ status: 'rejected', reason }]);
+    for (const [at, { record, slot }] of [...records.values()].entries()) {
+      const outcome = outcomes[at] ?? outcomes[0];
+      this.#busyKeys.delete(record.key);
+      if (outcome?.status === 'fulfilled') {
+        slot.written = { key: record.key, revision: outcome.value.revision };
         slot.done = true;
-      }
-      this.#imported += records.size;
-      this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
-      this.#advance();
-    } catch (error) {
-      if (this.#failure === null) this.#isCancelled = this.#options.signal.aborted;
-      this.#failure ??= error;
-      this.#failedRecord ??= first;
-    } finally {
-      for (const key of records.keys()) this.#busyKeys.delete(key);
-      this.#inFlight -= 1;
-      this.#inFlightUnits -= units;
-      this.#waiting?.();
+        this.#imported += 1;
+      } else this.#noteFailure(record, outcome?.reason);
     }
+    if (!this.stopped) this.#pace.acknowledged(this.#kv.runtime.clock.now(), units);
+    this.#advance();
+    this.#inFlight -= writes;
+    this.#inFlightUnits -= units;
+    this.#waiting?.();
+  }
+
+  /** Groups fail in any order, and the summary names the earliest record. An interruption does not hide an earlier failure. */
+  #noteFailure(record: ImportRecord & Place, error: unknown): void {
+    const { aborted } = this.#options.signal;
+    if (this.#failedRecord !== null && (aborted || this.#failedRecord.line <= record.line)) return;
+    this.#isCancelled = aborted;
+    this.#failure = error;
+    this.#failedRecord = record;
+  }
+
+  /** Resolves with an outcome for each record of a batch, and otherwise with one for the whole group. */
+  async #outcomesOf(group: Group): Promise<readonly Outcome[]> {
+    const { first, records } = group;
+    const { deadlineMs, signal, transactions } = this.#options;
+    const { putBatch } = this.#kv;
+    if (putBatch !== undefined && !transactions && records.size > 1) {
+      const puts = [...records.values()].map(({ record }) => ({ key: record.key, ...encodeWireValue(record.value) }));
+      return putBatch(puts, { deadlineMs, signal });
+    }
+    const value = await (first.lease === undefined ? this.#send(group, {}) : this.#sendWithLease(group, first.lease));
+    return [{ status: 'fulfilled', value }];
   }
 
   #send({ first, records }: Group, attached: { readonly lease?: GrantedLease }): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
     if (records.size === 1) return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
-    const success = [...records].map(([put, { value }]) => ({ put, value, ...attached }));
+    const success = [...records].map(([put, { record }]) => ({ put, value: record.value, ...attached }));
     // The client need not track the keys, since no two writes in flight share one.
     const options: RouteOptions = { deadlineMs, signal, ordered: false };
     return this.#kv.transaction({ success }, options);
