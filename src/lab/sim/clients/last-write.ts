@@ -3,6 +3,8 @@
  * when its window of sequence numbers is used up, which takes more writes than a seed makes. So the client uses up the window with
  * fillers, which its connection answers at once, and then sends a real write.
  */
+import { assert } from '../../../base/assert.ts';
+import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
 import { WINDOW } from '../../../store/wire/session-numbers.ts';
 import type { RequestTap } from './client-machine.ts';
@@ -20,6 +22,13 @@ export const answerFillers: RequestTap = (_node, send) => (method, params, timeo
 /** The client's connections must have the tap `answerFillers`. */
 export async function writeBeyondWindow(kv: KvClient, name: string, deadlineMs: number): Promise<Written> {
   const fillers = Array.from({ length: WINDOW }, () => kv.delete(FILLER_KEY, { deadlineMs, ordered: false }));
-  const [written] = await Promise.all([kv.put(LAST_WRITE_PREFIX + name, REPEATABLE_VALUE, { deadlineMs }), ...fillers]);
-  return written;
+  try {
+    const [written] = await Promise.all([kv.put(LAST_WRITE_PREFIX + name, REPEATABLE_VALUE, { deadlineMs }), ...fillers]);
+    return written;
+  } catch (error) {
+    // A refused cancellation fails these writes at once, so no bound on progress would notice it.
+    const isForbidden = error instanceof RpcError && error.kind === 'FORBIDDEN';
+    assert(!isForbidden, 'every client writes beyond its window of sequence numbers', () => [name, String(error)]);
+    throw error;
+  }
 }
