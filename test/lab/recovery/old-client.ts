@@ -141,7 +141,7 @@ export class OldClient {
 
   async #check(): Promise<void> {
     const { queue } = this.#world;
-    await queue.advance(queue.now + 2 * TTL_MS, () => !this.#calls.values().some((call) => call === null));
+    await queue.advance(queue.now + 2 * TTL_MS, () => ![...this.#calls.values()].includes(null));
     const wrong = [...this.#calls].filter(([, call]) => !namesOtherCluster(call?.ended));
     const lines = wrong.map(([name, call]) => `${name}: ${call === null ? 'has not ended' : call.ended}`);
     if (lines.length > 0) throw new Error(['every call of an old client names the other cluster, except:', ...lines].join('\n'));
