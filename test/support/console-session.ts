@@ -5,7 +5,7 @@ import { EffectRunner } from '../../src/console/frame/effect-runner.ts';
 import { NO_PARTS } from '../../src/console/frame/parts.ts';
 import { Store } from '../../src/console/frame/store.ts';
 import { typingDueAt } from '../../src/console/frame/typing.ts';
-import type { Message } from '../../src/console/state/messages.ts';
+import type { Effect, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
@@ -24,6 +24,8 @@ export class ConsoleSession {
   editor: (text: string) => EditorOutcome = (text) => ({ text });
   readonly cluster: FakeDriver = new FakeDriver();
   readonly driver: ClusterDriver;
+  readonly effects: Effect[] = [];
+  readonly #recording = new ClusterRecording();
   readonly #console: Store;
 
   /** With `driver`, the console runs on it instead of the fake cluster. */
@@ -41,7 +43,7 @@ export class ConsoleSession {
       state: () => this.state,
       clock: { now: () => this.state.now, wall: () => this.state.wall },
       openEditor: async (text) => this.editor(text),
-      navigator: new RecordingNavigator(new ClusterRecording()),
+      navigator: new RecordingNavigator(this.#recording),
       ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
       ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async (file) => file ?? 'recording.ndjson' },
     });
@@ -49,8 +51,22 @@ export class ConsoleSession {
     this.#console = new Store(
       start,
       () => NO_PARTS,
-      (effect) => effects.carryOut(effect),
+      (effect) => {
+        this.effects.push(effect);
+        effects.carryOut(effect);
+      },
     );
+  }
+
+  /** From now on, the console sees each change of the fake cluster, and can pause its view. */
+  followCluster(): void {
+    const report = (): void => {
+      const [{ now, wall }, status] = [this.state, this.cluster.status()];
+      this.#recording.append(status, [], now, wall);
+      this.take({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, now, wall });
+    };
+    this.cluster.onStatus(() => queueMicrotask(report));
+    report();
   }
 
   get state(): State {
@@ -86,14 +102,20 @@ export class ConsoleSession {
   }
 
   async pressApart(gapMs: number, names: readonly string[]): Promise<string> {
-    for (const key of keys(...names)) {
-      const now = this.state.now + gapMs;
+    await this.type(names, () => gapMs);
+    return this.text;
+  }
+
+  /** Without `nextGapMs`, the keys arrive in one chunk. */
+  async type(names: readonly string[], nextGapMs: (() => number) | null): Promise<void> {
+    for (const chunk of nextGapMs === null ? [keys(...names)] : keys(...names).map((key) => [key])) {
+      const now = this.state.now + (nextGapMs?.() ?? 0);
       await this.#pauseUntil(now);
-      this.#console.dispatch({ type: 'key', key, now, wall: this.state.wall + now - this.state.now });
+      const wall = this.state.wall + now - this.state.now;
+      this.#console.dispatch(...chunk.map((key) => ({ type: 'key', key, now, wall }) as const));
       await new Promise((resolve) => setImmediate(resolve));
     }
     await this.#pauseUntil(Number.POSITIVE_INFINITY, true);
-    return this.text;
   }
 
   /** Stands in for the console's timer for held letters. The pause after the last key takes no time. */

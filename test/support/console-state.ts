@@ -8,7 +8,9 @@ import { createState } from '../../src/console/frame/registry.ts';
 import { typingDueAt } from '../../src/console/frame/typing.ts';
 import { update } from '../../src/console/frame/update.ts';
 import { PANES } from '../../src/console/panes/all.ts';
+import { commandLine } from '../../src/console/panes/command/command.ts';
 import type { Effect, Message, Task } from '../../src/console/state/messages.ts';
+import { ownState } from '../../src/console/state/pane.ts';
 import type { State } from '../../src/console/state/state.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import type { LineEditorInputEvent } from '../../src/ops/shell/line-editor.ts';
@@ -75,6 +77,9 @@ export function send(start: State, ...messages: readonly Message[]): Played {
   }
   return { state, effects };
 }
+
+/** The text at the open prompt. */
+export const promptOf = (state: State): string | null => ownState(state, commandLine)?.prompt.line.text ?? null;
 
 export function screenText(state: State): string {
   return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');

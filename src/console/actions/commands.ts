@@ -22,11 +22,19 @@ export const promptText = ({ status }: State): string => `${status.name} ${statu
 export const openCommandLine = (state: State, text: string): State => show(state, 'command', { text });
 
 /** A typed command is added to the history; a command that a key runs is not. */
-export function runLine(state: State, line: string, where: Origin): State {
+export function runLine(state: State, line: string, where: Origin, options: { readonly isHarmless?: boolean } = {}): State {
   const listed = addEntry(where === 'key' ? state : emit(state, { type: 'remember', line }), line);
   const next =
     where === 'key' ? listed : lastAnswer.reset({ ...listed, flash: null }, { id: where === 'command' ? state.nextId : null });
-  return emit(next, { type: 'run-line', id: state.nextId, line, where, marked: state.marked, cursor: state.nodeCursor });
+  return emit(next, {
+    type: 'run-line',
+    id: state.nextId,
+    line,
+    where,
+    marked: state.marked,
+    cursor: state.nodeCursor,
+    ...options,
+  });
 }
 
 /** Runs the action of a key, and records it as `line`. The user confirms it first if it is harmful, or if `asks` is true. */
@@ -81,7 +89,7 @@ function implicitTargets(line: string, action: ClusterAction | null): string {
   return action.nodes.every((id) => words.includes(id)) ? '' : action.nodes.join(',');
 }
 
-/** Prefixes the predicted consequence of a command with the affected nodes, unless the command line or the text names them. */
+/** Prefixes the predicted consequence of a command with the affected nodes, unless the line or the text names them. */
 export function withTargets(line: string, action: ClusterAction | null, text: string): string {
   const nodes = implicitTargets(line, action);
   return nodes === '' || text.startsWith(`${nodes} `) ? text : `${nodes}: ${text}`;

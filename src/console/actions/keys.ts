@@ -105,7 +105,7 @@ export const COPY: Binding = {
 };
 
 export const askWhy = (state: State, about: string = state.nodeCursor ?? 'leader'): State =>
-  runLine(state, `why ${about}`, 'key');
+  runLine(state, `why ${about}`, 'key', { isHarmless: true });
 
 export const WHY: Binding = {
   action: 'why',
@@ -227,4 +227,8 @@ export function bind(action: string, key: string, summary: string, run: Binding[
 export const QUIET_FAULT_MENU: Binding = { ...FAULT_MENU, isOffered: () => false };
 
 /** `w` for a view whose rows have nothing to explain. */
-export const WHY_PROBLEM: Binding = { ...WHY, isOffered: () => false, run: (state) => runLine(state, 'why', 'key') };
+export const WHY_PROBLEM: Binding = {
+  ...WHY,
+  isOffered: () => false,
+  run: (state) => runLine(state, 'why', 'key', { isHarmless: true }),
+};

@@ -1,4 +1,4 @@
-/** Typing a command, with completion and a preview: in the shell and on the command line. */
+/** Typing a command, with completion and a preview: in the shell and at the prompt. */
 
 import { type CompletionCandidate, completedWord, suggestFromHistory } from '../../ops/shell/completion.ts';
 import {
@@ -46,6 +46,8 @@ export const HISTORY_HINTS: readonly Hint[] = [
 export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State): string =>
   isPrefilled === true ? '' : suggestFromHistory(line.text, history);
 
+const withoutColon = (line: string): string => line.replace(/^[:：]/, '');
+
 export const requestPreview = (state: State, line: string): State =>
   splitCommands(line).length > 1 ? state : emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
 
@@ -73,7 +75,7 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
 }
 
 /** Words that quit the console when they are typed as a command, as in vim, k9s and shells. */
-export const QUIT_WORDS: readonly string[] = ['q', 'quit', 'exit'];
+const QUIT_WORDS: readonly string[] = ['q', 'q!', 'wq', 'quit', 'exit'];
 
 /** The commands of a pasted list that wait for the transcript entry `running`. */
 const commandList = slot<{ readonly waiting: readonly string[]; readonly running: number; readonly where: Origin }>({
@@ -84,7 +86,8 @@ const commandList = slot<{ readonly waiting: readonly string[]; readonly running
 
 /** A list of commands runs in the Shell view, which shows all their results. */
 export function submitLine(state: State, text: string, where: Origin): State {
-  const commands = splitCommands(text);
+  // The colon that opens the prompt elsewhere is often typed in the shell too.
+  const commands = splitCommands(text).map(withoutColon);
   return commands.length > 1 ? runFirst(perform(state, 'view-shell'), commands, 'shell') : runFirst(state, commands, where);
 }
 

@@ -19,6 +19,13 @@ const refuse = (state: State): State | null =>
     : refuseChange(state);
 
 const START = 'traffic on';
+const STOP = 'traffic off';
+
+/** Whether the traffic runs once the commands of earlier keys have ended. */
+function willRun({ transcript, traffic }: State): boolean {
+  const pending = transcript.findLast(({ line, result }) => result === null && (line === START || line === STOP));
+  return pending === undefined ? traffic.isRunning : pending.line === START;
+}
 
 /** A store that cannot be read may hold anything. */
 async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
@@ -32,9 +39,11 @@ async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
 /** The same key is harmless in other views, so it asks before it writes into a store that is in use. */
 function startTraffic(state: State): State {
   // The command itself asks on a cluster that confirms all changes, and refuses during a lesson.
-  if (state.capabilities.has('confirmed-changes') || state.lesson !== null) return runLine(state, START, 'key');
+  if (state.capabilities.has('confirmed-changes') || state.lesson !== null)
+    return runLine(state, START, 'key', { isHarmless: true });
   return startTask(state, {
     name: 'traffic',
+    changes: 'when-done',
     run: ({ driver }) => mayHoldOtherData(driver.kv),
     done: (later, asks) => {
       if (!asks) return runLine(later, START, 'key');
@@ -76,7 +85,7 @@ export const TRAFFIC_KEYS: readonly Binding[] = [
     summary: 'Start or stop background traffic; asks if the store holds data.',
     isOffered: (state) =>
       canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
-    run: (state) => (state.traffic.isRunning ? runLine(state, 'traffic off', 'key') : (refuse(state) ?? startTraffic(state))),
+    run: (state) => (willRun(state) ? runLine(state, STOP, 'key') : (refuse(state) ?? startTraffic(state))),
   },
   ...RATE_KEYS,
 ];

@@ -78,6 +78,7 @@ export class EffectRunner {
     playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#deps.playScenario(name)),
   };
   readonly #output = createOutputFormatSetting({ json: false });
+  #returnsToLive = 0;
   #running = new AbortController();
   /** The command whose question is open. It holds the plan that the user sees. */
   #asked: { readonly id: number; readonly run: () => Promise<void> } | null = null;
@@ -132,6 +133,7 @@ export class EffectRunner {
       case 'travel':
         return this.#travel(effect.move);
       case 'present':
+        this.#returnsToLive += 1;
         return deps.navigator.return();
       case 'record':
         return deps.record(effect.event);
@@ -182,7 +184,11 @@ export class EffectRunner {
   #travel(move: TimeStep): void {
     const moment = this.#deps.navigator.go(move);
     const { begins } = this.#deps.navigator;
-    defer(() => this.#deps.dispatch({ type: 'moment', move, moment, begins }));
+    const returns = this.#returnsToLive;
+    defer(() => {
+      // A later key of the same chunk may have returned to live.
+      if (returns === this.#returnsToLive) this.#deps.dispatch({ type: 'moment', move, moment, begins });
+    });
   }
 
   async #save(file: string | null): Promise<void> {

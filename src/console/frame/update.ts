@@ -15,13 +15,16 @@ import { updateRate } from '../state/rate.ts';
 import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-trips.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
-import { takeClick, takeKey, takeTypingPause } from './input.ts';
+import { takeClick, takeKey } from './input.ts';
+import { takeResult } from './take-back.ts';
+import { endTypingPause } from './typing.ts';
 import { applyDebugStatus } from './virtual-time.ts';
 
 const DATA_MESSAGES: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
 
 export function update(before: State, message: Message): Step {
-  let state = apply('now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before, message);
+  const timed = 'now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before;
+  let state = takeResult(timed, message, apply);
   for (const pane of registry.get(state).all) state = pane.update?.(state, message, before) ?? state;
   const isNew = DATA_MESSAGES.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
   state = viewOf(state).load?.(state, isNew) ?? state;
@@ -38,7 +41,7 @@ function apply(state: State, message: Message): State {
     case 'key':
       return takeKey(state, message.key);
     case 'typing-pause':
-      return takeTypingPause(state);
+      return endTypingPause(state);
     case 'click':
       return takeClick(state, message.x, message.y);
     case 'trace':

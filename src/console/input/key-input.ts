@@ -21,6 +21,9 @@ const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'ente
 
 /** Fast typing and unmarked pastes arrive as one event, so the text is split. Unknown keys, such as F-keys, are ignored. */
 export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
+  // These keys have no function with Alt, so the terminal has joined them with an Esc before them.
+  if (key.meta && (key.return || key.tab || key.upArrow || key.downArrow))
+    return [namedKey('escape'), ...parseKeyPresses(input, { ...key, meta: false })];
   if (key.return) return [namedKey('enter')];
   if (key.tab) return [namedKey(key.shift ? 'shift-tab' : 'tab')];
   for (const [flag, name] of FLAGS) {
@@ -28,7 +31,7 @@ export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEdit
   }
   if (input === '') return [];
   if (key.ctrl) return [namedKey(input === ' ' ? 'ctrl-space' : `ctrl-${input.toLowerCase()}`)];
-  if (key.meta) return [namedKey(`alt-${input.toLowerCase()}`)];
+  if (key.meta) return [namedKey(`alt-${input}`)];
   return splitText(input);
 }
 

@@ -15,7 +15,7 @@ const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
 
 export function explainUnboundKey(key: LineEditorInputEvent, helpKey: string): string {
   const help = `Press ${helpKey} for all keys.`;
-  if (key.type === 'paste') return `Pasted text is ignored here. Open the command line first. ${help}`;
+  if (key.type === 'paste') return `Pasted text is ignored here. Open the prompt first. ${help}`;
   if (key.type === 'key') return `${keyLabel(key.name)} does nothing here. ${help}`;
   const script = /^[\x20-\x7e]$/.test(key.text) ? undefined : FOREIGN_SCRIPTS.find(([pattern]) => pattern.test(key.text));
   if (script === undefined) return `${key.text === ' ' ? 'Space' : key.text} does nothing here. ${help}`;

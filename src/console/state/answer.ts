@@ -1,4 +1,4 @@
-/** The last command of the command line. It stays below the view with its answer, and leaves the status line to the cluster. */
+/** The last command of the prompt. It stays below the view with its answer, and leaves the status line to the cluster. */
 
 import { measureTextWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { ERROR_MARK } from '../../ops/commands/failure.ts';

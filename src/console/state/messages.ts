@@ -93,6 +93,8 @@ export interface Task<T = unknown> {
   readonly name: string;
   /** Under steady load, the result waits for the next frame. */
   readonly isBackground?: boolean;
+  /** Whether `run` or `done` may change more than the screen. */
+  readonly changes?: 'at-once' | 'when-done';
   run(context: TaskContext): Promise<T>;
   done(state: State, result: T): State;
 }
@@ -103,7 +105,8 @@ interface Selection {
 }
 
 export type Effect =
-  | (Command & Selection & { readonly type: 'run-line'; readonly isConfirmed?: boolean })
+  /** A harmless line only reads, or always asks first. */
+  | (Command & Selection & { readonly type: 'run-line'; readonly isConfirmed?: boolean; readonly isHarmless?: boolean })
   | (Command & { readonly type: 'act'; readonly action: ClusterAction })
   | (Task & { readonly type: 'task' })
   | (Selection & { readonly type: 'preview'; readonly line: string })

@@ -188,6 +188,8 @@ export interface Overlay<T extends OverlayState = OverlayState> extends Pane {
   /** The text for a terminal that is too small. Without one, the overlay gets no keys there. */
   tinyText?(own: T): string;
   hints(state: State, own: T): readonly Hint[];
+  /** Whether it takes letters as text at present. */
+  isField?(own: T): boolean;
   /** Gets the keys that do not move in `list`. */
   onKey(state: State, own: T, key: LineEditorInputEvent): State;
   list?(state: State, own: T): List;
@@ -237,6 +239,9 @@ export const homeOf = (state: State): string => registry.get(state).views[0]?.id
 
 export const overlayOf = (state: State): Overlay | undefined =>
   registry.get(state).overlays.find(({ type }) => type === state.overlay?.type);
+
+export const isInField = (state: State): boolean =>
+  state.overlay === null ? viewOf(state).onKey !== undefined : overlayOf(state)?.isField?.(state.overlay) === true;
 
 /** The state of an overlay if it is open. */
 export const ownState = <T extends OverlayState>({ overlay }: State, { type }: Overlay<T>): T | null =>

@@ -12,6 +12,8 @@ export interface InputCallbacks {
   /** Called when the left button is pressed. `x` and `y` count from 0. */
   readonly onClick?: (x: number, y: number) => void;
   readonly onWheel: (direction: 'up' | 'down') => void;
+  /** Called for F1, which Ink does not report. */
+  readonly onHelp?: () => void;
   /** Called with the terminal's reply to a query of the console, such as `]11;rgb:ffff/ffff/ffff` for the background colour. */
   readonly onReply: (reply: string) => void;
 }
@@ -51,6 +53,8 @@ const MAX_HELD = 256;
 /** Matches the rest of an escape sequence whose Escape character arrived much earlier. Text that does not match was typed. */
 const LATE_REST = /^(?:\[\[[A-E]|\[[\d;<]*[A-HMP-SZmu~]|O[A-DFHMP-S]|\]\d[^\x07\x1b]*(?:\x07|\x1b\\))/u;
 const LATE_BEGINNING = /^(?:\[\[?[\d;<]*|O|\]\d[^\x07\x1b]*\x1b?)$/u;
+/** F1 in xterm, kitty, rxvt and the Linux console. */
+const F1_KEYS = ['\x1bOP', '\x1b[P', '\x1b[11~', '\x1b[[A'];
 const MOUSE = /^\x1b\[<(\d+);(\d+);(\d+)([Mm])$/u;
 /** Terminals without the encoding above send bytes that are 32 too high, or like rxvt decimal numbers. */
 const OLD_MOUSE = /^\x1b\[(?:M(.*)|\d+;\d+;\d+M)$/su;
@@ -162,6 +166,7 @@ export class ConsoleInput extends PassThrough {
     if (sgr?.[4] === 'M') this.#takeMouse(sgr.slice(1, 4).map(Number));
     else if (old !== null) this.#takeMouse([...(old[1] ?? '')].map((byte) => byte.charCodeAt(0) - 32));
     else if (sgr !== null) return;
+    else if (F1_KEYS.includes(piece)) this.#reports.onHelp?.();
     else if (/^\x1b\]\d/u.test(piece)) this.#reports.onReply(piece.slice(1));
     else this.write(piece === '\x1b' ? ESCAPE_KEY : piece);
   }

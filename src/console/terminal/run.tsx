@@ -169,6 +169,7 @@ class Session {
     const stdin = new ConsoleInput(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
+      onHelp: () => this.#takeKeys([{ type: 'key', name: 'f1' }]),
       onReply: (reply) => this.#takeBackground(parseBackgroundReply(reply)),
     });
     const stdout = new ConsoleOutput(this.#stdout, capturesMouse);

@@ -140,6 +140,8 @@ function effectOf(state: LineEditorState, name: string): LineEditorEffect {
   return null;
 }
 
+export const isEditingKey = (name: string): boolean => Object.hasOwn(EDITS, name);
+
 const EDITS: Readonly<Record<string, (state: LineEditorState) => LineEditorState>> = {
   'ctrl-a': (state) => moveTo(state, lineStart(state)),
   home: (state) => moveTo(state, lineStart(state)),

@@ -2,20 +2,14 @@
 
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { createSeededRandom } from '../../../src/base/random.ts';
-import { TYPING_PAUSE_MS, typingDueAt } from '../../../src/console/frame/typing.ts';
-import { DEFAULT_KEYMAP, PANES } from '../../../src/console/panes/all.ts';
-import type { Effect } from '../../../src/console/state/messages.ts';
+import { TYPING_PAUSE_MS } from '../../../src/console/frame/typing.ts';
+import { DEFAULT_KEYMAP } from '../../../src/console/panes/all.ts';
 import { show } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
-import { COMMAND_REGISTRY, findCommand } from '../../../src/ops/commands/registry.ts';
-import { COMMAND_WORDS } from '../../../src/ops/shell/command-words.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
-import { consoleState, keys, type Played, press, screenText, send } from '../../support/console-state.ts';
-import { searchSize } from '../../support/search-size.ts';
+import { consoleState, keys, type Played, press, promptOf, screenText, send } from '../../support/console-state.ts';
 
-const VIEWS = PANES.views.filter(({ id }) => id !== 'shell');
-const SPEEDS = [40, 120, 300];
+const SPEEDS = [0, 40, 120, 300];
 
 /** Presses keys without the pause after them. */
 function type(start: State, names: readonly string[], nextGapMs: () => number = () => 100): Played {
@@ -27,12 +21,10 @@ function type(start: State, names: readonly string[], nextGapMs: () => number = 
   return send(start, ...messages);
 }
 
-const promptOf = ({ overlay }: State): string | null =>
-  overlay?.type === 'command' ? (overlay as unknown as { prompt: { line: { text: string } } }).prompt.line.text : null;
-
 /** A view with data, whose cursor is not at its beginning, so that a move would show. */
 async function open(view: string): Promise<ConsoleSession> {
   const session = new ConsoleSession({ view, size: { columns: 120, rows: 40 } });
+  session.followCluster();
   for (const key of ['a/1', 'a/2', 'b/1', 'b/2', 'color']) session.store.put({ key, value: 'red' });
   await session.send({ type: 'clock', now: 0, wall: session.state.wall });
   await session.press('down', 'down');
@@ -40,41 +32,27 @@ async function open(view: string): Promise<ConsoleSession> {
   return session;
 }
 
-const LINES = [
-  ...[...new Set([...COMMAND_WORDS, 'q', 'quit', 'exit'])].map((name) => {
-    const example = findCommand(name, COMMAND_REGISTRY)?.examples.find((each) => each.includes(' '));
-    return `${name} ${example?.replace(/^\S+ /, '').slice(0, 16) ?? 'color red'}`;
-  }),
-  'PUT color red',
-  'Heal 1',
-];
-
 describe('a command without its colon', () => {
-  it.each(VIEWS)('reaches the prompt in $title, and changes nothing else', async ({ id }) => {
-    const { state: start } = await open(id);
-    const before = screenText(start);
-    const random = createSeededRandom(100);
-    const isChange = (effect: Effect): boolean =>
-      effect.type !== 'preview' && !(effect.type === 'task' && [id, 'key-detail'].includes(effect.name));
-    for (let round = 0; round < searchSize(5, 1); round += 1)
-      for (const line of LINES) {
-        const { state, effects } = type(start, [...line], () => 40 + 260 * random.next());
-        expect([promptOf(state), effects.filter(isChange)], line).toEqual([line, []]);
-        // Only a line that has moved the cursor needs the costly comparison of the screens.
-        if (/^\S*[ghjkl]/i.test(line)) expect(screenText({ ...state, overlay: null, now: start.now }), line).toBe(before);
-        expect(state, line).toMatchObject({ view: id, marked: [], flash: null, transcript: [], nodeCursor: start.nodeCursor });
-      }
-  });
-
-  it('is shown while it is held, and runs only at a second Enter', () => {
+  it('is shown while it is held', () => {
     expect(
-      screenText(type(consoleState(), ['pu']).state)
+      screenText(type(consoleState(), ['fi']).state)
         .split('\n')
         .at(-2),
-    ).toMatch(/ pu $/);
-    const { state, effects } = type(consoleState(), ['status', 'enter']);
-    expect([promptOf(state), effects.map(({ type }) => type)]).toEqual(['status', ['preview']]);
-    expect(press(state, ['enter']).effects.at(-1)).toMatchObject({ type: 'run-line', line: 'status' });
+    ).toMatch(/ fi $/);
+  });
+
+  it.each(['overview', 'keys'])('runs at its Enter in %s, so that the next line does not join it', async (view) => {
+    const session = await open(view);
+    await session.type(['heal', 'enter', 'set color blue', 'enter'], null);
+    expect(session.state.transcript.map(({ line }) => line)).toEqual(['heal', 'set color blue']);
+  });
+
+  it('leaves a paused view paused', async () => {
+    const session = await open('overview');
+    await session.press('p');
+    const { moment } = session.state;
+    await session.press('put x');
+    expect([moment === null, session.state.moment, promptOf(session.state)]).toEqual([false, moment, 'put x']);
   });
 
   it('reaches the prompt from an open page, after a move and after a shortcut', async () => {
@@ -83,7 +61,7 @@ describe('a command without its colon', () => {
     const moved = type(consoleState(), ['ll', 'set x 1']).state;
     expect([promptOf(moved), moved.nodeCursor]).toEqual(['set x 1', press(consoleState(), ['ll']).state.nodeCursor]);
     const session = new ConsoleSession();
-    await session.press('u', 'del x');
+    await session.pressApart(TYPING_PAUSE_MS + 50, ['u', 'del x']);
     expect(promptOf(session.state)).toBe('del x');
   });
 
@@ -95,37 +73,21 @@ describe('a command without its colon', () => {
     expect(type(start, ['kill n1']).effects.filter(({ type }) => type !== 'preview')).toEqual([]);
   });
 
-  it.each(['pur color red', 'dle foo', 'xyzzy d', 'raftkv-tui put a 1'])('is ignored as a whole if it is none: %s', (line) => {
-    const { state, effects } = press(consoleState(), [line, 'enter'], 100);
-    expect([effects, state.overlay, state.marked]).toEqual([[], null, []]);
-    expect(state.flash?.text).toContain('Commands begin with :');
-  });
+  it.each(['pur color red', 'dle foo', 'jug', 'ghost', 'a dog', 'What is this', 'fualt kill n2', 'foo', 'type'])(
+    'reaches the prompt with all its letters if it is none: %s',
+    async (line) => {
+      const session = await open('overview');
+      await session.press(':isolate n5', 'enter');
+      await session.pressApart(250, [line, 'enter']);
+      expect(session.state.transcript.map((entry) => entry.line)).toEqual(['isolate n5', line]);
+      expect(session.state).toMatchObject({ marked: [], moment: null, writable: true });
+    },
+  );
 
-  it.each([
-    ['keys', 'egt color'],
-    ['keys', 'gte color'],
-    ['keys', 'exti'],
-    ['keys', 'exot'],
-    ['keys', 'exi'],
-    ['keys', 'exxit'],
-    ['overview', 'fualt kill n2'],
-    ['overview', 'fult kill n2'],
-    ['overview', 'finf keys'],
-    ['overview', 'upt x 1'],
-    ['overview', 'ptu x 1'],
-  ])('is ignored in %s if its name is mistyped: %s', async (view, line) => {
-    const session = await open(view);
-    await session.pressApart(120, [line, 'enter']);
-    expect(session.state).toMatchObject({ overlay: null, transcript: [], moment: null });
-    expect(session.state.flash?.text).toContain('Commands begin with :');
-  });
-
-  it('is ignored if a pause follows its mistyped name', () => {
-    expect(press(consoleState(), ['fualt'], 100)).toMatchObject({ effects: [], state: { overlay: null } });
-  });
-
-  it('is forgotten at Esc', () => {
-    expect(press(consoleState(), ['pu', 'escape'])).toMatchObject({ effects: [], state: { flash: null, overlay: null } });
+  it('is forgotten at Esc', async () => {
+    const session = await open('overview');
+    await session.press(':isolate n5', 'enter', 'pu', 'escape');
+    expect([session.state.moment, session.cluster.acted.length]).toEqual([null, 1]);
   });
 
   it('does not answer a question that opens meanwhile', () => {
@@ -174,6 +136,11 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['overview', ['a', 'l', 'enter']],
     ['overview', ['k', 'l', 'l', 'enter']],
     ['overview', ['f', 'u']],
+    ['overview', ['f', 'i', 'f', 'h']],
+    ['overview', ['f', 'k', 'f', 'r']],
+    ['overview', ['f', 'i', 'l', 'enter']],
+    ['overview', ['f', 'i', 'l', 'f', 'i']],
+    ['overview', ['f', 'k', 'u', 'l', 'l', 'enter']],
     ['overview', ['w', 'escape']],
     ['overview', ['w', 'q']],
     ['overview', ['g', 'g', 'l', 'l', 'h', 'enter']],
@@ -182,8 +149,8 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['links', ['l', 'space', 'u']],
     ['keys', ['s', 'topic', 'enter']],
     ['keys', ['s', 'hop', 'enter']],
-    ['keys', ['n', 'owner ann', 'enter']],
-    ['keys', ['G', 'e', 'dge', 'enter']],
+    ['keys', ['n', 'owner ann']],
+    ['keys', ['G', 'e', 'backspace', 'x', 'enter']],
   ])('in %s, %j does what the same keys do slowly', async (view, names) => {
     expect(await play(view, names, gapMs)).toEqual(await play(view, names, 2 * TYPING_PAUSE_MS));
   });
@@ -193,12 +160,10 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['keys', ['s', 'et', 'enter'], 'set'],
     ['keys', ['e', 'dit', 'space'], 'edit '],
     ['keys', ['c', 'p', 'enter'], 'cp'],
-    ['keys', ['l', 's', 'enter'], 'ls'],
     ['keys', ['n', 'odes'], 'nodes'],
     ['overview', ['a', 't'], 'at'],
     ['overview', ['p', 'u', 't'], 'put'],
     ['overview', ['w', 'h', 'y'], 'why'],
-    ['overview', ['q', 'enter'], 'q'],
   ])('in %s, %j also spells a command, and only opens the prompt', async (view, names, line) => {
     const session = await open(view);
     await session.pressApart(gapMs, names);
@@ -218,16 +183,81 @@ it.each([220, 300, 450, 700])('takes y as the answer %i ms after t or q', async 
   expect(session.state.traffic.isRunning).toBe(true);
   await session.press('t');
   expect(session.state.traffic.isRunning).toBe(false);
-  const held = type(consoleState(), ['q']).state;
-  const paused =
-    gapMs < TYPING_PAUSE_MS ? held : send(held, { type: 'typing-pause', now: typingDueAt(held) ?? 0, wall: 0 }).state;
-  expect(type(paused, ['y'], () => held.now + gapMs - paused.now).effects).toEqual([{ type: 'quit', detach: false }]);
+  expect(type(consoleState(), ['qy'], () => gapMs).effects).toEqual([{ type: 'quit', detach: false }]);
 });
 
-it.each([['l'], ['l', 'l'], ['l', 'h'], ['G', 'k'], ['G', 'g'], ['a', 'l'], ['u', 'l'], ['x', 'l']])(
+it.each([['l'], ['l', 'l'], ['l', 'h'], ['G', 'k'], ['G', 'g'], ['a', 'l'], ['u', 'l'], ['m', 'l']])(
   'moves the cursor at once: %s %s',
   (...names) => {
     const moves = names.filter((name) => /[ghkl]/i.test(name));
     expect(type(consoleState(), names).state.nodeCursor).toBe(press(consoleState(), moves, 1_000).state.nodeCursor);
   },
 );
+
+it('shows the result of f, m, q and w at once, and sends f k at once', () => {
+  const after = (letters: string): Played => type(consoleState(), [letters]);
+  expect([after('f').state.overlay?.type, after('m').state.view, after('q').state.overlay?.type]).toEqual([
+    'menu',
+    'messages',
+    'confirm',
+  ]);
+  expect([...after('w').effects, ...after('fk').effects]).toMatchObject([{ line: 'why n1' }, { line: 'kill n1' }]);
+  expect(after('fi')).toMatchObject({ effects: [], state: { overlay: null } });
+});
+
+describe('a write in Keys', () => {
+  const WRITES = [
+    ['e', 'dge', 'enter'],
+    ['n', 'pm test', 'y'],
+    ['a', 'x', 'enter'],
+  ];
+  async function openLastKey(): Promise<readonly [ConsoleSession, () => number]> {
+    const session = await open('keys');
+    await session.press('end');
+    const { revision } = session.store;
+    return [session, () => session.store.revision - revision];
+  }
+
+  it.each(WRITES)('asks once if it may be the text %s%s', async (first, rest, answer) => {
+    const [session, countWrites] = await openLastKey();
+    await session.press(first, rest, 'enter');
+    expect(countWrites()).toBe(0);
+    await session.press(answer);
+    expect(countWrites()).toBe(1);
+  });
+
+  it.each(WRITES)('does not ask if a pause follows %s', async (first, rest) => {
+    const [session, countWrites] = await openLastKey();
+    await session.press(first);
+    await session.press(rest, 'enter');
+    expect(countWrites()).toBe(1);
+  });
+
+  it.each(['hello', 'npm test', 'cow'])('is not confirmed by the words after %s', async (line) => {
+    const [session, countWrites] = await openLastKey();
+    await session.press(line);
+    await session.press('enter', 'yellow', 'enter', 'world', 'enter');
+    expect(countWrites()).toBe(0);
+  });
+
+  it('is abandoned by an Esc that arrives with the next key', async () => {
+    const [session, countWrites] = await openLastKey();
+    expect(await session.press('e', 'backspace', 'alt-:', 'q', 'enter')).toContain('y/N');
+    expect(countWrites()).toBe(0);
+  });
+});
+
+it('keeps the function of an Alt key, and the case of a letter after Esc', () => {
+  expect(promptOf(press(consoleState(), [':get x', 'alt-b', 'y']).state)).toBe('get yx');
+  expect(press(consoleState(), [':get', 'alt-C']).state).toMatchObject({ overlay: null, view: 'clients' });
+  const keymap = DEFAULT_KEYMAP.map((each) => (each.action === 'view-log' ? { ...each, keys: ['alt-m'] } : each));
+  expect(press({ ...consoleState(), keymap }, ['alt-m']).state.view).toBe('log');
+});
+
+it('takes the habits of other programs: F1, :q!, :wq and a colon in the shell', () => {
+  const f1 = { type: 'key', key: { type: 'key', name: 'f1' }, now: 0, wall: 0 } as const;
+  expect(send(consoleState(), f1).state.overlay?.type).toBe('help');
+  for (const line of [':q!', ':wq'])
+    expect(press(consoleState(), [line, 'enter']).state.overlay).toMatchObject({ question: 'quit' });
+  expect(press(consoleState(), ['8:get host', 'enter']).effects.at(-1)).toMatchObject({ line: 'get host' });
+});

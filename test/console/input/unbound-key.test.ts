@@ -6,7 +6,7 @@ describe('a key without a function', () => {
     ['ж', 'ж is a Cyrillic letter, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
     ['Ａ', 'Ａ is a full-width character, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
     ['あ', 'あ is text of an input method, but shortcuts use Latin letters: switch the keyboard layout. Press ? for all keys.'],
-    ['X', 'X does nothing here. Press ? for all keys.'],
+    ['#', '# does nothing here. Press ? for all keys.'],
     ['ctrl-k', 'Ctrl-K does nothing here. Press ? for all keys.'],
   ])('%s is explained in one line', (key, text) => {
     const { state, effects } = press(consoleState(), [key]);

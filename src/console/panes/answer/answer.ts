@@ -1,4 +1,4 @@
-/** Below every view but the shell: the last command of the command line, and its answer. */
+/** Below every view but the shell: the last command of the prompt, and its answer. */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { injectedFaultId } from '../../../ops/commands/command.ts';

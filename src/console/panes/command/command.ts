@@ -1,9 +1,9 @@
-/** The command line: every command of the shell, from every view. */
+/** The prompt: every command of the shell, from every view. */
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import { splitCommands } from '../../../ops/shell/pasted-text.ts';
-import { openCommandLine, promptText } from '../../actions/commands.ts';
+import { addEntry, ask, openCommandLine, promptText } from '../../actions/commands.ts';
 import { bind } from '../../actions/keys.ts';
 import {
   continueCommandList,
@@ -18,9 +18,11 @@ import {
   updatePrompt,
 } from '../../actions/prompt.ts';
 import { keyName } from '../../input/key-input.ts';
+import { lastAnswer } from '../../state/answer.ts';
 import { emit } from '../../state/messages.ts';
 import { type Overlay, ownState } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
+import { continuesWord, openField } from '../../state/word.ts';
 import { renderCandidates, renderPromptLine } from '../../widgets/prompt.ts';
 
 interface CommandLine {
@@ -30,19 +32,30 @@ interface CommandLine {
 
 const withPrompt = (state: State, prompt: Prompt): State => withOverlay<CommandLine>(state, { type: 'command', prompt });
 
+const isNewKey = (line: string): boolean => line.startsWith('put ');
+
+/** In Keys, the `n` of `npm test` begins the line `put pm test`. */
+function submit(state: State, line: string): State {
+  if (!openField.get(state).mayBeWord || !isNewKey(line)) return submitLine(state, line, 'command');
+  const consequence = { level: 1, text: 'your first letter was the shortcut for a new key' } as const;
+  const listed = lastAnswer.reset(addEntry(emit(state, { type: 'remember', line }), line), { id: state.nextId });
+  return ask(listed, { id: state.nextId, line, action: null, consequence, where: 'command' });
+}
+
 const fieldOf = (state: State, { prompt }: CommandLine): PromptField => ({
   prompt,
   set: (next) => withPrompt(state, next),
-  submit: (text) => submitLine(closed(state), text, 'command'),
+  submit: (text) => submit(closed(state), text),
   leave: () => closed(state),
 });
 
 export const commandLine: Overlay<CommandLine> = {
   type: 'command',
   kind: 'prompt',
+  isField: () => true,
   globalKeys: [
     {
-      ...bind('command', ':', 'Open the command line: every command of the shell, from every view.', (state) =>
+      ...bind('command', ':', 'Open the prompt: every command of the shell, from every view.', (state) =>
         openCommandLine(state, ''),
       ),
       hint: 'command',
@@ -68,6 +81,8 @@ export const commandLine: Overlay<CommandLine> = {
     // Up brings the line back.
     if (name === 'escape' && line.search === null)
       return splitCommands(line.text).reduce((next, each) => emit(next, { type: 'remember', line: each }), closed(state));
+    // No letter belongs at the end of a whole line that a key has written, such as `cut n1 n2`.
+    if (own.prompt.isPrefilled && continuesWord(state, key) && !isNewKey(line.text) && !line.text.endsWith(' ')) return state;
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (before, message) => {

@@ -26,6 +26,7 @@ export const confirmation: Overlay<Confirmation> = {
   type: 'confirm',
   kind: 'prompt',
   isModal: true,
+  isField: ({ expected }) => expected !== null,
   opens: {
     confirm: (state, asked) => withOverlay<Confirmation>(state, { ...asked, type: 'confirm', typed: '', since: state.now }),
   },

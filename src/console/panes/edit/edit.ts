@@ -21,6 +21,7 @@ import { addToJournal } from '../../state/key-journal.ts';
 import { startTask } from '../../state/messages.ts';
 import { type Overlay, ownState, viewOf } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
+import { openField } from '../../state/word.ts';
 import { draftOf, entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
 
@@ -28,6 +29,7 @@ export const valueEditor: Overlay<KeyEdit> = {
   type: 'edit',
   kind: 'prompt',
   isModal: true,
+  isField: ({ stage }) => stage !== 'busy',
   opens: {
     edit: (state, { kv, inEditor }) => refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor),
     restore: (state, { current, old }) =>
@@ -58,7 +60,7 @@ export const valueEditor: Overlay<KeyEdit> = {
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
-      return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit);
+      return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit, name === 'enter');
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
@@ -128,6 +130,7 @@ function closeEdit(state: State, edit: KeyEdit): State {
 function openEditor(state: State, edit: KeyEdit): State {
   return startTask(atStage(state, edit, 'busy', 'Waiting for the editor.'), {
     name: 'editor',
+    changes: 'at-once',
     run: (context) => context.openEditor(edit.line.text),
     done: onEdited,
   });
@@ -141,7 +144,7 @@ function onEdited(state: State, outcome: EditorOutcome): State {
   return notify(closed(state), `${outcome.problem} Nothing was saved.`, 'warn');
 }
 
-function submit(state: State, edit: KeyEdit): State {
+function submit(state: State, edit: KeyEdit, isEnter = false): State {
   const { key, base, line, stage } = edit;
   // After a failure the outcome may be unknown, so only the store can tell that nothing changes.
   if (valueOfEdit(edit) === base?.value && stage !== 'failed')
@@ -153,8 +156,11 @@ function submit(state: State, edit: KeyEdit): State {
   }
   if (stage === 'typing' && state.capabilities.has('confirmed-changes'))
     return atStage(state, edit, 'confirm', `Enter writes this value to ${state.status.name}.`);
+  if (stage === 'typing' && isEnter && openField.get(state).mayBeWord)
+    return atStage(state, edit, 'confirm', 'Did you mean to edit this value? Enter saves it, and Esc does not.');
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
+    changes: 'at-once',
     run: ({ driver }) => saveValue(driver.kv, key, base, valueOfEdit(edit)),
     done: (later, outcome) => onSaved(later, edit, outcome),
   });

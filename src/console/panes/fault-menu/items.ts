@@ -16,7 +16,7 @@ export interface FaultMenuItem {
   readonly label: string;
   /** The equivalent command, as a user would type it. */
   readonly line: string;
-  /** Runs immediately; null puts `line` on the command line to be edited first. */
+  /** Runs immediately; null puts `line` at the prompt to be edited first. */
   readonly action: ClusterAction | null;
   readonly preview: string;
   readonly level: 0 | 1 | 2;
@@ -24,7 +24,7 @@ export interface FaultMenuItem {
   readonly isHidden?: true;
 }
 
-type MenuState = Pick<State, 'status' | 'capabilities'>;
+type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript'>>;
 type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> & { readonly preview?: string };
 
 const STALL_MS = 2_000;
@@ -66,7 +66,7 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], clien
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      if (choice.action === null) return { preview: `opens the command line: ${choice.line}`, ...choice, group, level: 0 };
+      if (choice.action === null) return { preview: `opens the prompt: ${choice.line}`, ...choice, group, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
       return { ...choice, group, preview: text, level };
     }),
@@ -181,7 +181,9 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   ];
 }
 
-function raftChoices({ status, capabilities }: MenuState, node: NodeId): readonly Choice[] {
+function raftChoices({ status, capabilities, transcript = [] }: MenuState, node: NodeId): readonly Choice[] {
+  // A command that still runs may be about to inject a fault.
+  const mayHaveFault = status.faults.length > 0 || transcript.at(-1)?.result === null;
   const hasOtherData = status.nodes.some((each) => each.id === node && each.status?.divergence !== undefined);
   const isVoter = listVoters(status).includes(node);
   const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
@@ -191,7 +193,7 @@ function raftChoices({ status, capabilities }: MenuState, node: NodeId): readonl
       : []),
     ...(canTransfer ? [actionChoice('t', 'transfer', `transfer ${node}`, { type: 'transfer', to: node })] : []),
     ...(hasOtherData ? [promptChoice('f', 'refill', `refill ${node}`)] : []),
-    ...(status.faults.length > 0 ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+    ...(mayHaveFault ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
   ];
 }
 
@@ -204,7 +206,7 @@ const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): reado
     : []),
 ];
 
-/** These open the command line instead of acting immediately: a removed node cannot rejoin under its name. */
+/** These open the prompt instead of acting immediately: a removed node cannot rejoin under its name. */
 function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;

@@ -20,6 +20,7 @@ interface FilterPrompt {
 export const filterPrompt: Overlay<FilterPrompt> = {
   type: 'filter',
   kind: 'prompt',
+  isField: () => true,
   opens: {
     filter: (state, { filter }) => {
       const before = filter.get(state);

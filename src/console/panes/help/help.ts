@@ -34,6 +34,7 @@ const list = (state: State, own: Help): List => ({
 export const helpPage: Overlay<Help> = {
   type: 'help',
   kind: 'menu',
+  isField: ({ filtering }) => filtering,
   isFull: true,
   globalKeys: [
     {

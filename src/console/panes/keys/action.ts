@@ -37,6 +37,7 @@ import { describeReadError } from '../../state/load.ts';
 import { startTask } from '../../state/messages.ts';
 import { type List, type Overlay, overlayOf, ownState, show } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
+import { hasSyllable } from '../../state/word.ts';
 import { canDropLeases, type KeyAction, needsOverride, newNameOf, soleSourceOf } from './action-state.ts';
 import { listActionHints, listPlanItems, planRowCount, renderActionLine, renderActionPanel } from './action-view.ts';
 import { keyList } from './pages.ts';
@@ -47,6 +48,7 @@ export const keyAction: Overlay<KeyAction> = {
   type: 'key-action',
   kind: 'prompt',
   isModal: true,
+  isField: ({ stage }) => stage === 'naming',
   render: (state, action, area, glyphs) => renderActionPanel(state, action, area, glyphs),
   statusLine: (_, action, width, glyphs) => renderActionLine(action, width, glyphs),
   hints: (_, action) => listActionHints(action),
@@ -96,6 +98,8 @@ function onReviewKey(state: State, action: KeyAction, name: string): State {
   const accepts = needsOverride(action) ? name === 'O' : name === 'enter' || name === 'y';
   if (!accepts || isOver(action.run)) return moveByKey(state, planList(state, action), name) ?? state;
   if (state.now - action.since < QUESTION_DEAD_MS) return state;
+  if (name === 'enter' && hasSyllable(state))
+    return atStage(state, action, 'review', `Did you mean to ${action.verb}? Press Enter again if so.`, ...action.notes);
   return refuseChange(closed(state)) ?? continueRun(state, action);
 }
 
@@ -242,6 +246,7 @@ function continueRun(before: State, action: KeyAction): State {
     });
   return startTask(state, {
     name: 'key-action-batch',
+    changes: 'at-once',
     run: ({ driver }) => advance(driver.kv, action.run, {}),
     done: (later, run) =>
       continueRun(later, { ...action, run: ownState(later, keyAction)?.stage === 'running' ? run : interrupt(run) }),

@@ -141,7 +141,7 @@ const OWN_KEYS: readonly Binding[] = [
     summary: 'Mark all matches of the search, or all keys; pressed again, none.',
     run: toggleAllMarks,
   },
-  bind('new-key', 'n', 'Add a key: opens the command line with put.', newKey),
+  bind('new-key', 'n', 'Add a key: opens the prompt with put.', newKey),
   {
     action: 'edit-key',
     keys: ['e'],

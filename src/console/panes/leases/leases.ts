@@ -37,7 +37,9 @@ const selectedLease = (state: State): ListedLease | undefined =>
 
 function runOnLease(state: State, line: (id: number | string) => string): State {
   const lease = selectedLease(state);
-  return lease === undefined ? notify(state, 'No lease under the cursor.') : runLine(state, line(lease.id), 'key');
+  return lease === undefined
+    ? notify(state, 'No lease under the cursor.')
+    : runLine(state, line(lease.id), 'key', { isHarmless: true });
 }
 
 const FOR_KEYS: readonly string[] = [

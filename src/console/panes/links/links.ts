@@ -78,7 +78,7 @@ export const linksView: View = {
       state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss),
     ),
     {
-      ...linkKey('slow-link', '=', 'Type exact values for the link under the cursor: opens the command line.', (state) =>
+      ...linkKey('slow-link', '=', 'Type exact values for the link under the cursor: opens the prompt.', (state) =>
         onLink(state, writeExactly),
       ),
       keys: ['=', 's'],

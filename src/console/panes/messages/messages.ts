@@ -118,7 +118,7 @@ export const messagesView: View = {
     virtual('deliver', 'D', 'Deliver the marked message now.', onFlight('deliver')),
     virtual('hold', 'o', 'Hold the marked message back.', onFlight('hold')),
     virtual('duplicate', 'c', 'Duplicate the marked message.', onFlight('duplicate')),
-    virtual('until', 'U', 'Run until a condition holds: opens the command line.', (state) => openCommandLine(state, 'until ')),
+    virtual('until', 'U', 'Run until a condition holds: opens the prompt.', (state) => openCommandLine(state, 'until ')),
     virtual('slower', 's', 'Run more slowly.', (state) => changeSpeed(state, false)),
     virtual('faster', 'S', 'Run faster.', (state) => changeSpeed(state, true)),
     {

@@ -1,4 +1,4 @@
-/** The page with all problems of the cluster. Enter puts a remedy on the command line. */
+/** The page with all problems of the cluster. Enter puts a remedy at the prompt. */
 
 import { formatRemedy, promptLineOf } from '../../../ops/commands/remedy.ts';
 import { openCommandLine } from '../../actions/commands.ts';
@@ -38,9 +38,7 @@ export const problemsPage: Overlay<Problems> = {
   type: 'findings',
   kind: 'page',
   isFull: true,
-  globalKeys: [
-    { ...bind('findings', '!', 'List the problems; Enter puts a fix on the command line.', openAt), leavesPage: true },
-  ],
+  globalKeys: [{ ...bind('findings', '!', 'List the problems; Enter puts a fix at the prompt.', openAt), leavesPage: true }],
   render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
   list,
   onKey: (state, own, key) =>

@@ -19,7 +19,8 @@ const stored = ({ store }: ConsoleSession) => store.rows.get('setting');
 describe('an edit', () => {
   it('keeps the lease', async () => {
     const session = await onKey();
-    expect(await session.press('e', 'X', 'enter')).toContain('Saved setting');
+    await session.press('e');
+    expect(await session.press('X', 'enter')).toContain('Saved setting');
     expect(stored(session)).toMatchObject({ value: 'originalX', lease: 1 });
   });
 
@@ -103,7 +104,8 @@ describe('an edit', () => {
 it('adds the equivalent command to the shell', async () => {
   const session = new ConsoleSession();
   await session.driver.kv.put('greeting', 'hello');
-  expect(await session.press('4', 'e', ' you', 'enter', '8')).toContain('> put greeting "hello you"');
+  await session.press('4', 'e');
+  expect(await session.press(' you', 'enter', '8')).toContain('> put greeting "hello you"');
 });
 
 const paste = (session: ConsoleSession, text: string): Promise<string> =>

@@ -42,7 +42,7 @@ it('shows a rename of a folder, applies it in one revision, and undoes it', asyn
 
 it('undoes a deletion of marked keys, a command and an edit, one after another', async () => {
   const { session, stored } = await inKeys();
-  await session.press('e', '!', 'enter', ':', 'put a/1 typed', 'enter', 'space', 'j', 'space', 'x', 'enter');
+  await session.press('e', '!', 'ctrl-s', ':', 'put a/1 typed', 'enter', 'space', 'j', 'space', 'x', 'enter');
   expect(await stored()).toEqual({ 'a/2': 'two' });
   for (const value of ['typed', 'one!', 'one']) {
     await session.press('U', 'enter');
@@ -248,7 +248,7 @@ it('goes past a change whose lease has expired', async () => {
   const { kv, session, stored } = await inKeys();
   const { id } = await kv.grantLease(600_000);
   await kv.put('leased', 'v', { lease: id });
-  await session.press('e', '!', 'enter', ':', 'del leased', 'enter');
+  await session.press('e', '!', 'ctrl-s', ':', 'del leased', 'enter');
   await kv.revokeLease(id);
   expect(await session.press('U')).toContain('its lease has expired');
   await session.press('escape', 'U', 'enter');

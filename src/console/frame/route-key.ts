@@ -1,0 +1,53 @@
+/** Passes a key or a turn of the wheel to the pane that it is meant for. */
+
+import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
+import { bindingOfKey, copy, intercepted, perform } from '../actions/keys.ts';
+import { isMoveKey, moveBy } from '../actions/list.ts';
+import { keyName } from '../input/key-input.ts';
+import { type List, overlayOf, registry, viewOf } from '../state/pane.ts';
+import { closed, type OverlayState, type State } from '../state/state.ts';
+import { interrupt } from './general-keys.ts';
+
+const WHEEL_ROWS = 3;
+
+/** Null if the key has no function. */
+export function routeKey(state: State, key: LineEditorInputEvent): State | null {
+  const name = keyName(key);
+  if (name === 'ctrl-c') return interrupt(state);
+  if (name === 'f1') return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');
+  if (name === 'wheel-up' || name === 'wheel-down') return onWheel(state, name === 'wheel-up' ? -1 : 1);
+  if (state.overlay !== null) {
+    const next = overlayKey(state, state.overlay, key);
+    return next === state && overlayOf(state)?.kind === 'page' && !isMoveKey(state, key) ? null : next;
+  }
+  const typed = viewOf(state).onKey?.(state, key) ?? null;
+  if (typed !== null) return typed;
+  for (const dock of registry.get(state).docks) {
+    const taken = name === null ? null : dock.onKey(state, name);
+    if (taken !== null) return taken;
+  }
+  const binding = bindingOfKey(state, name);
+  return binding === undefined ? null : perform(state, binding.action);
+}
+
+export function overlayKey(state: State, own: OverlayState, key: LineEditorInputEvent): State {
+  const overlay = overlayOf(state);
+  const binding = overlay?.kind === 'page' ? bindingOfKey(state, keyName(key)) : undefined;
+  if (binding?.leavesPage) {
+    const next = perform(closed(state), binding.action);
+    // The key that opens a page also closes it.
+    return next.overlay?.type === own.type ? closed(state) : next;
+  }
+  if (binding?.action === 'copy') return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
+  return overlay?.onKey(state, own, key) ?? state;
+}
+
+/** The wheel scrolls text and lists, and never acts as a key in a typed line. */
+function onWheel(state: State, direction: 1 | -1): State {
+  const scroll = (list: List | undefined, isLong: boolean): State | undefined =>
+    list && moveBy(list, direction * (isLong ? WHEEL_ROWS : 1));
+  const [overlay, view] = [overlayOf(state), viewOf(state)];
+  if (state.overlay !== null)
+    return scroll(overlay?.list?.(state, state.overlay), overlay?.kind === 'page' || overlay?.isFull === true) ?? state;
+  return intercepted(state, 'wheel', (next) => scroll(view.list?.(next), view.isLong === true) ?? next);
+}
