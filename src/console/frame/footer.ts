@@ -1,17 +1,18 @@
 /** Hints for the keys that work at present, the most useful first. */
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { activeBindings } from '../actions/keys.ts';
+import { activeBindings, OPEN } from '../actions/keys.ts';
 import { dim, type Row, span, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
-import { type Hint, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
+import { type Hint, homeOf, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 import { NOTICE_STYLES } from './status-line.ts';
 import { debugHints } from './virtual-time.ts';
 
 /** The help lists the other keys. */
 const MAX_HINTS = 8;
+const REPLAY_HINT_MS = 30_000;
 
 export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const [view, overlay] = [viewOf(state), overlayOf(state)];
@@ -25,7 +26,7 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   }
   if (view.onKey !== undefined) return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
-  const usual = defaultHints(state, view);
+  const usual = withReplayHint(state, defaultHints(state, view));
   return renderHints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
 }
 
@@ -38,6 +39,16 @@ function defaultHints(state: State, { isLong }: View): readonly Hint[] {
   const has = (action: string): boolean => offered.some((each) => each.action === action);
   const move = has('left') && !isLong ? keysFor(state, 'left', 'down', 'up', 'right') : keysFor(state, 'down', 'up');
   return [...sorted.flatMap(hintOf), ...(has('down') ? [[move, 'move'] as const] : [])];
+}
+
+/** An election is over before the user has seen it. The key that returns to it takes the place of the most obvious hint. */
+function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
+  if (state.view !== homeOf(state) || state.moment !== null || state.debug !== null || state.lesson !== null) return hints;
+  const led = state.metrics.phases.filter(({ term }) => term > 0);
+  const elected = led.find(({ term }) => term === led.at(-1)?.term);
+  if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS) return hints;
+  const label = state.size.columns < 90 ? 'replay' : 'replay election';
+  return [[keysFor(state, 'election-back'), label], ...hints.filter(([, text]) => text !== OPEN.hint)];
 }
 
 /** The hints for a lesson, for time travel and for a read-only console come before those of the view. */

@@ -11,6 +11,7 @@ export interface NodeFailure {
   /** A clause, such as `n4 is paused`. */
   readonly cause: string;
   readonly next: string | null;
+  readonly isInMinority?: true;
 }
 
 /** Null if the node reaches a majority of the voters. */
@@ -34,6 +35,7 @@ export function explainFailureAt(status: ClusterStatus, id: NodeId, isWrite: boo
     return {
       cause: `${minority.text}, and ${isWrite ? 'a write' : 'this read'} needs ${minority.needed}`,
       next: isWrite ? null : `--consistency stale reads the copy that ${id} has`,
+      isInMinority: true,
     };
   if (node.status.role === 'leader') return null;
   const { leader } = node.status;

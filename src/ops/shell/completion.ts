@@ -110,7 +110,8 @@ function positionOf(before: string, specs: readonly CommandSpec[], behind = fals
   const from = touching ? last.start : before.length;
   const repeated = startsWithCount(done);
   const counted = repeated ? done.slice(1) : done;
-  const command = counted[0]?.text === 'at' && counted.length > 1 ? counted.slice(2) : counted;
+  const command =
+    counted[0]?.text === 'at' && counted.length > 1 ? counted.slice(counted[2]?.text === '--isolate' ? 3 : 2) : counted;
   const verb = command[0]?.text === 'fault' ? command.slice(1) : command;
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };

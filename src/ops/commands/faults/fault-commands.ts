@@ -107,7 +107,7 @@ const resume = defineFault(
   (context, args) => ({ type: 'resume', nodes: parseTargetNodes(context, args, nodeScope(context)) }),
 );
 
-const isolate = defineNodeSetFault('isolate');
+export const ISOLATE_COMMAND = defineNodeSetFault('isolate');
 
 const partition = defineFault(
   {
@@ -330,7 +330,7 @@ export const FAULT_COMMANDS: readonly CommandSpec[] = [
   restart,
   pause,
   resume,
-  isolate,
+  ISOLATE_COMMAND,
   partition,
   link,
   cut,

@@ -14,8 +14,11 @@ export const AT_COMMAND = defineCommand({
     { name: 'node', kind: 'node', summary: 'the node', required: true },
     { name: 'command', kind: 'text', summary: 'a key command, such as put, get or del', required: true, rest: true },
   ],
-  flags: { consistency: flag.choice('the consistency of a read', ['linearizable', 'lease', 'stale']) },
-  examples: ['at n1 put x 1', 'at n3 get x --consistency stale'],
+  flags: {
+    isolate: flag.switch('isolate the node first, so that a leader gets the command before it steps down'),
+    consistency: flag.choice('the consistency of a read', ['linearizable', 'lease', 'stale']),
+  },
+  examples: ['at n1 put x 1', 'at n3 get x --consistency stale', 'at leader --isolate put x lost'],
   effect: 'changes',
   run: () => Promise.reject(new UsageError('at needs a node and a command', { next: 'write at n1 get KEY' })),
 });

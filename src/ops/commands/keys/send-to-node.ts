@@ -1,28 +1,40 @@
 /** `at NODE COMMAND` sends a command on keys to one node. The command itself passes the gate, with that node as its store. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import type { CommandLineWord } from '../../../base/text/command-line-words.ts';
+import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
 import { UsageError } from '../../../base/usage-error.ts';
+import { capabilitiesOf } from '../../cluster/driver.ts';
+import { explainMissingCapability } from '../../cluster/missing-capability.ts';
 import { describeStaleness, explainFailureAt } from '../../explain/why-at-node.ts';
 import type { CommandArgs, CommandContext, CommandResult, CommandSpec } from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { failedResult, failureOf } from '../failure.ts';
+import { ISOLATE_COMMAND } from '../faults/fault-commands.ts';
 import { type PreparedCommand, prepareCommand } from '../gate.ts';
 import { parseSingleNodeId } from '../node-set.ts';
+import { parseCommandArguments } from '../parse-arguments.ts';
 import { AT_COMMAND } from './at-command.ts';
 
 /** These need a watch, the client's session or the console's review, which are not tied to one node. */
 const CLUSTER_WIDE_COMMANDS: readonly string[] = ['watch', 'lock', 'claim', 'retry', 'revert'];
 const REFRESH_MS = 500;
+const LOG_CONFLICT_ADVICE = 'for a log conflict: heal, then at leader --isolate put x lost';
 
-/** Takes `at NODE` off the front of a line. `node` is null if the line has no command after these words. */
+interface Target {
+  readonly name: string;
+  readonly isolates: boolean;
+}
+
+/** Takes `at NODE` and `--isolate` off a line. `node` is null if the line has no command after these words. */
 export function splitTargetNode(words: readonly CommandLineWord[]): {
-  readonly node: string | null;
+  readonly node: Target | null;
   readonly typed: readonly CommandLineWord[];
 } {
-  const [first, node, ...typed] = words;
+  const flag = words.find(({ text, quoted }) => !quoted && (text === '--isolate' || text === '--'));
+  const isolates = flag?.text === '--isolate';
+  const [first, node, ...typed] = isolates ? words.filter((word) => word !== flag) : words;
   const isSent = first?.text.toLowerCase() === AT_COMMAND.name && node !== undefined && typed.length > 0;
-  return isSent ? { node: node.text, typed } : { node: null, typed: words };
+  return isSent ? { node: { name: node.text, isolates }, typed } : { node: null, typed: words };
 }
 
 /** Throws a UsageError unless the command is one on keys. */
@@ -34,13 +46,14 @@ const cannotSend = (name: string, line = `${name} without at`): UsageError =>
   new UsageError(`${name} cannot be sent to one node`, { next: `write ${line}` });
 
 /** Throws a UsageError. */
-export function prepareCommandAt(target: string, spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
+export function prepareCommandAt(target: Target, spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
   const { driver } = context;
   assertSendableToNode(spec);
+  if (target.isolates) assertCanIsolate(target, context);
   // The debugger sends the whole line as a statement of its scenario.
   if (driver.debugger !== undefined) return prepareCommand(spec, args, context);
   if (CLUSTER_WIDE_COMMANDS.includes(spec.name)) throw cannotSend(spec.name);
-  const node = parseSingleNodeId(target, nodeScope(context));
+  const node = parseSingleNodeId(target.name, nodeScope(context));
   const kv = driver.kvAt?.(node) ?? driver.kv.wrap(() => () => Promise.reject(explainMissingAccess(context)));
   const prepared = prepareCommand(spec, args, { ...context, driver: { ...driver, kv } });
   const isStale = args.flags['consistency'] === 'stale';
@@ -58,7 +71,38 @@ export function prepareCommandAt(target: string, spec: CommandSpec, args: Comman
       notice: [remark, ...(result.notice === undefined ? [] : [result.notice])].join('; '),
     };
   };
-  return { ...prepared, run };
+  return target.isolates ? afterIsolating(node, { ...prepared, run }, context) : { ...prepared, run };
+}
+
+function assertCanIsolate({ name }: Target, context: CommandContext): void {
+  const { driver } = context;
+  if (driver.debugger !== undefined)
+    throw new UsageError('--isolate is not needed in virtual time, where the leader waits for you', {
+      next: `write isolate ${name}, and then this line without --isolate`,
+    });
+  if (driver.kvAt === undefined) throw explainMissingAccess(context);
+  if (!capabilitiesOf(driver).has('link-faults')) throw new UsageError(explainMissingCapability('isolate', 'link-faults'));
+}
+
+/** Both commands pass the gate before either runs, since an isolated leader steps down within a second. */
+function afterIsolating(node: NodeId, command: PreparedCommand, context: CommandContext): PreparedCommand {
+  const args = parseCommandArguments(ISOLATE_COMMAND, splitCommandLine(node));
+  const isolation = prepareCommand(ISOLATE_COMMAND, args, context);
+  let isolated: CommandResult | undefined;
+  return {
+    ...command,
+    effect: command.effect === 'reads' ? isolation.effect : command.effect,
+    consequence: isolation.consequence,
+    question: async (where) => {
+      const [first, second] = [await isolation.question(where), await command.question(where)];
+      return first === null || second === null ? (first ?? second) : { ...second, text: `${first.text}; ${second.text}` };
+    },
+    run: async () => {
+      // A repeated command isolates the node once.
+      isolated ??= await isolation.run();
+      return isolated.exit === 0 ? command.run() : isolated;
+    },
+  };
 }
 
 function explainMissingAccess({ readOnlyReason, wall }: CommandContext): UsageError {
@@ -78,11 +122,13 @@ function explainFailure(result: CommandResult, { driver }: CommandContext, node:
     return failedResult(kind, outcome, message, 'read the key before you repeat the write', result.exit);
   }
   if (reason === null) return result;
+  const isCutOffByFault =
+    reason.isInMinority && driver.status().faults.some(({ kind }) => kind === 'isolate' || kind === 'partition');
   return failedResult(
     kind,
     outcome,
     `Refused: ${reason.cause}.${isWrite ? ' Nothing was written.' : ''}`,
-    reason.next,
+    isCutOffByFault && isWrite ? LOG_CONFLICT_ADVICE : reason.next,
     result.exit,
   );
 }
