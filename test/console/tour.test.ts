@@ -15,7 +15,7 @@ describe.each(LISTED)('in the view $title', ({ id }) => {
   const state = { ...consoleState({ columns: 200, rows: 60 }), view: id };
 
   it('w and f work', () => {
-    expect(press(state, ['w']).state.flash?.text ?? '').not.toContain('does nothing here');
+    expect(press(state, ['w']).state.overlay?.type).not.toBe('command');
     expect(press(state, ['f']).state.overlay?.type).toBe('menu');
   });
 
@@ -41,7 +41,7 @@ it('completes a begun command in the shell with Tab', () => {
   expect(press(consoleState(), ['8', 'get 2', 'tab']).effects.at(-1)).toMatchObject({ type: 'complete', line: 'get 2' });
 });
 
-it('keeps a command line that Esc closes in the history', () => {
+it('keeps the line of a prompt that Esc closes in the history', () => {
   expect(press(consoleState(), [':', 'put a 1', 'escape']).effects.at(-1)).toEqual({ type: 'remember', line: 'put a 1' });
 });
 it('wraps a long result between words', () => {

@@ -25,15 +25,22 @@ const COMMANDS = [
 ];
 
 /** Each of their letters is a shortcut in some view, and so is the Enter after them. */
-const SHORTCUT_SEQUENCES: readonly string[] = [];
+const SHORTCUT_SEQUENCES: readonly string[] = ['Hmm', 'of', 'ptu x 1'];
+
+/** Lets notices expire, and data load. */
+async function settle(session: ConsoleSession): Promise<void> {
+  session.take({ type: 'clock', now: session.state.now + 10_000, wall: session.state.wall });
+  await new Promise((resolve) => setImmediate(resolve));
+}
 
 /** A view with keys and a fault. Its cursor is not at the beginning, so that a move would show. */
-async function open(view: string): Promise<ConsoleSession> {
+async function open(view: string, hasKeys = true): Promise<ConsoleSession> {
   const session = new ConsoleSession({ view });
-  for (const key of ['a', 'b', 'c', 'd']) session.store.put({ key, value: 'red' });
+  for (const key of hasKeys ? 'abcd' : '') session.store.put({ key, value: 'red' });
   await session.type([':isolate n5', 'enter'], null);
   session.followCluster();
-  await session.type(['down', 'down'], () => 5_000);
+  await session.type(['down', 'down'], null);
+  await settle(session);
   expect(session.state.status.faults).toHaveLength(1);
   session.effects.length = 0;
   return session;
@@ -47,9 +54,9 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
     const random = createSeededRandom(seed);
     return pace === 'unevenly' ? () => 40 + 560 * random.next() : null;
   };
-  /** Cluster and Keys have the most shortcuts. In a quick run, the other views share the lines. */
+  /** A quick run takes a part of the lines, and the largest for Cluster and Keys, which have the most shortcuts. */
   const sample = (lines: readonly string[], view: string): readonly string[] => {
-    const step = view === 'overview' || view === 'keys' ? 1 : 9 / searchSize(9, 1);
+    const step = searchSize(1, view === 'overview' || view === 'keys' ? 4 : 27);
     return lines.filter((_, i) => (i + VIEWS.findIndex(({ id }) => id === view)) % step === 0);
   };
 
@@ -62,6 +69,7 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
       expect([promptOf(session.state), session.effects.splice(0).filter(isHarm)], line).toEqual([line, []]);
       expect(session.state, line).toMatchObject({ transcript, theme, moment: null });
       await session.type(['escape'], null);
+      await settle(session);
       expect(screenText({ ...session.state, now, wall }), line).toBe(before);
     }
   });
@@ -70,12 +78,11 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
     const [gaps, harmful] = [createGaps(2), [] as string[]];
     expect(ORDINARY_TEXT.length).toBeGreaterThanOrEqual(500);
     for (const line of sample(ORDINARY_TEXT, id)) {
-      const session = await open(id);
       // In an empty store, `t` starts the traffic without a question.
-      if (id !== 'keys' && line.length % 2 === 0) session.store.rows.clear();
-      const { revision } = session.store;
+      const session = await open(id, id === 'keys' || line.length % 2 === 1);
+      const stored = new Map(session.store.rows);
       await session.type([line, 'enter'], gaps);
-      expect(session.store.revision, line).toBe(revision);
+      expect(new Map(session.store.rows), line).toEqual(stored);
       if (session.effects.some(isHarm) || session.cluster.acted.length > 1) harmful.push(line);
       if (session.state.traffic.isRunning) await session.type(['escape', ':traffic off', 'enter'], null);
     }

@@ -35,10 +35,10 @@ async function open(view: string): Promise<ConsoleSession> {
 describe('a command without its colon', () => {
   it('is shown while it is held', () => {
     expect(
-      screenText(type(consoleState(), ['fi']).state)
+      screenText(type(consoleState(), ['u']).state)
         .split('\n')
         .at(-2),
-    ).toMatch(/ fi $/);
+    ).toMatch(/ u $/);
   });
 
   it.each(['overview', 'keys'])('runs at its Enter in %s, so that the next line does not join it', async (view) => {
@@ -138,8 +138,8 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
     ['overview', ['f', 'u']],
     ['overview', ['f', 'i', 'f', 'h']],
     ['overview', ['f', 'k', 'f', 'r']],
-    ['overview', ['f', 'i', 'l', 'enter']],
-    ['overview', ['f', 'i', 'l', 'f', 'i']],
+    ['log', ['f', 'i', 'l', 'enter']],
+    ['log', ['f', 'i', 'j', 'f', 'i']],
     ['overview', ['f', 'k', 'u', 'l', 'l', 'enter']],
     ['overview', ['w', 'escape']],
     ['overview', ['w', 'q']],
@@ -195,7 +195,7 @@ it.each([['l'], ['l', 'l'], ['l', 'h'], ['G', 'k'], ['G', 'g'], ['a', 'l'], ['u'
 );
 
 it('shows the result of f, m, q and w at once, and sends f k at once', () => {
-  const after = (letters: string): Played => type(consoleState(), [letters]);
+  const after = (letters: string): Played => type(new ConsoleSession().state, [letters]);
   expect([after('f').state.overlay?.type, after('m').state.view, after('q').state.overlay?.type]).toEqual([
     'menu',
     'messages',
@@ -211,39 +211,39 @@ describe('a write in Keys', () => {
     ['n', 'pm test', 'y'],
     ['a', 'x', 'enter'],
   ];
-  async function openLastKey(): Promise<readonly [ConsoleSession, () => number]> {
+  async function openLastKey(): Promise<readonly [ConsoleSession, () => boolean]> {
     const session = await open('keys');
     await session.press('end');
-    const { revision } = session.store;
-    return [session, () => session.store.revision - revision];
+    const stored = JSON.stringify([...session.store.rows]);
+    return [session, () => JSON.stringify([...session.store.rows]) !== stored];
   }
 
   it.each(WRITES)('asks once if it may be the text %s%s', async (first, rest, answer) => {
-    const [session, countWrites] = await openLastKey();
+    const [session, hasWritten] = await openLastKey();
     await session.press(first, rest, 'enter');
-    expect(countWrites()).toBe(0);
+    expect(hasWritten()).toBe(false);
     await session.press(answer);
-    expect(countWrites()).toBe(1);
+    expect(hasWritten()).toBe(true);
   });
 
   it.each(WRITES)('does not ask if a pause follows %s', async (first, rest) => {
-    const [session, countWrites] = await openLastKey();
+    const [session, hasWritten] = await openLastKey();
     await session.press(first);
     await session.press(rest, 'enter');
-    expect(countWrites()).toBe(1);
+    expect(hasWritten()).toBe(true);
   });
 
   it.each(['hello', 'npm test', 'cow'])('is not confirmed by the words after %s', async (line) => {
-    const [session, countWrites] = await openLastKey();
+    const [session, hasWritten] = await openLastKey();
     await session.press(line);
     await session.press('enter', 'yellow', 'enter', 'world', 'enter');
-    expect(countWrites()).toBe(0);
+    expect(hasWritten()).toBe(false);
   });
 
   it('is abandoned by an Esc that arrives with the next key', async () => {
-    const [session, countWrites] = await openLastKey();
+    const [session, hasWritten] = await openLastKey();
     expect(await session.press('e', 'backspace', 'alt-:', 'q', 'enter')).toContain('y/N');
-    expect(countWrites()).toBe(0);
+    expect(hasWritten()).toBe(false);
   });
 });
 

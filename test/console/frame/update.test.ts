@@ -119,7 +119,7 @@ describe('answers of commands', () => {
     ).toBeNull();
   });
 
-  it('give way to another view, the command line and the help', () => {
+  it('give way to another view, the prompt and the help', () => {
     const open = answer({ lines: [long], exit: 4 });
     expect(press(open, ['3']).state).toMatchObject({ overlay: null, view: 'links' });
     expect(press(open, [':']).state.overlay?.type).toBe('command');
@@ -220,7 +220,7 @@ describe('faults from keys', () => {
     expect(types(press(asked, ['d', 'e', 'm', 'o', 'enter']).effects)).toEqual(['act']);
   });
 
-  it('opens the command line for faults that have numbers', () => {
+  it('opens the prompt for faults that have numbers', () => {
     const { state } = press(healthy(), ['j', 'f', 'l']);
     expect(state.overlay).toMatchObject({ type: 'command', prompt: { line: { text: 'link n2 n1 --delay 80ms..120ms --both' } } });
   });
@@ -251,7 +251,7 @@ describe('faults from keys', () => {
   it('offers nothing that the cluster cannot do', () => {
     const { state } = press({ ...healthy(), capabilities: new Set() }, ['j']);
     expect(buildFaultMenu(state, selectedNodes(state))).toEqual([]);
-    expect(press(state, ['d']).effects).toEqual([]);
+    expect(press(state, ['d']).effects).toMatchObject([{ type: 'preview', line: 'd' }]);
   });
 });
 

@@ -20,6 +20,7 @@ async function given(gapMs: number, ...pieces: readonly (string | Buffer)[]): Pr
   const taken: string[] = [];
   const input = new ConsoleInput(terminal, {
     onWheel: (direction) => taken.push(`wheel ${direction}`),
+    onHelp: () => taken.push('help'),
     onReply: (reply) => taken.push(`reply ${reply}`),
   });
   input.on('data', (chunk) => taken.push(String(chunk)));
@@ -34,6 +35,10 @@ async function given(gapMs: number, ...pieces: readonly (string | Buffer)[]): Pr
   await new Promise((done) => setImmediate(done));
   return taken;
 }
+
+it.each(['\x1bOP', '\x1b[11~', '\x1b[[A'])('reports F1, sent as %j', async (bytes) => {
+  expect(await given(0, bytes)).toEqual(['help']);
+});
 
 describe('keys over a slow line', () => {
   it.each([

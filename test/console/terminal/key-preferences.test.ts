@@ -18,7 +18,7 @@ import {
   parseKeys,
   REBINDABLE_ACTIONS,
 } from '../../../src/console/terminal/key-preferences.ts';
-import { consoleState, press } from '../../support/console-state.ts';
+import { consoleState, press, promptOf } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
 import { FAKE_NOW } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
@@ -159,7 +159,7 @@ describe('with other keys for everything', () => {
     }
     const quit = press(here, [letterOf.get('quit') ?? '']);
     expect(quit.state.overlay?.type).toBe('confirm');
-    expect(press(here, ['q']).state).toMatchObject({ overlay: null });
+    expect(promptOf(press(here, ['q']).state)).toBe('q');
   });
 
   it('no view tells of the old ones', () => {
@@ -185,7 +185,7 @@ describe('with other keys for everything', () => {
 
   it('an action without a key has none, and the footer leaves it out', () => {
     const none = withKeys(new Map([['fault-menu', 'none']]));
-    expect(press(none, ['f']).state.overlay).toBeNull();
+    expect(promptOf(press(none, ['f']).state)).toBe('f');
     expect(footer(none)).not.toContain('fault');
     expect(footer(consoleState({ columns: 200, rows: 60 }))).toContain('f fault');
   });

@@ -16,7 +16,7 @@ export interface FaultMenuItem {
   readonly label: string;
   /** The equivalent command, as a user would type it. */
   readonly line: string;
-  /** Runs immediately; null puts `line` at the prompt to be edited first. */
+  /** Runs immediately; null opens the prompt with `line`, to be edited first. */
   readonly action: ClusterAction | null;
   readonly preview: string;
   readonly level: 0 | 1 | 2;

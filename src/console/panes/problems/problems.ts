@@ -1,4 +1,4 @@
-/** The page with all problems of the cluster. Enter puts a remedy at the prompt. */
+/** The page with all problems of the cluster. Enter opens the prompt with a remedy. */
 
 import { formatRemedy, promptLineOf } from '../../../ops/commands/remedy.ts';
 import { openCommandLine } from '../../actions/commands.ts';
@@ -38,7 +38,7 @@ export const problemsPage: Overlay<Problems> = {
   type: 'findings',
   kind: 'page',
   isFull: true,
-  globalKeys: [{ ...bind('findings', '!', 'List the problems; Enter puts a fix at the prompt.', openAt), leavesPage: true }],
+  globalKeys: [{ ...bind('findings', '!', 'List the problems; Enter opens the prompt with a fix.', openAt), leavesPage: true }],
   render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
   list,
   onKey: (state, own, key) =>

@@ -81,7 +81,7 @@ describe('the link under the cursor', () => {
     expect(sent(settled(press(timed, ['+'])))).toEqual(['link n1 n2 --delay 20ms --instead --for 12s']);
   });
 
-  it('keeps an open command line open when the edit is complete', () => {
+  it('keeps an open prompt open when the edit is complete', () => {
     const { state, effects } = press(links(), ['+']);
     const overlay = press(links(), [':']).state.overlay;
     const due = settled({ state: { ...state, overlay }, effects });
@@ -89,7 +89,7 @@ describe('the link under the cursor', () => {
     expect(sent(due)).toHaveLength(1);
   });
 
-  it('writes the values that hold into the command line', () => {
+  it('writes the values that hold into the prompt', () => {
     const line = (state: State): string => ownState(state, commandLine)?.prompt.line.text ?? '';
     expect(line(press(links(), ['=']).state)).toBe('link n1 n2 --delay 80ms..120ms');
     expect(line(press(links('link n1 n2 --delay 5ms --drop 0.25'), ['=']).state)).toBe(
