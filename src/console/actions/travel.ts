@@ -2,7 +2,6 @@
 
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
-import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import { withoutDuplicateFaults } from '../state/event-runs.ts';
 import { onVisibleNode } from '../state/filter.ts';
 import { logEntries } from '../state/logs.ts';
@@ -10,6 +9,7 @@ import { emit, type Message } from '../state/messages.ts';
 import type { Binding } from '../state/pane.ts';
 import type { TimeStep } from '../state/recording-navigator.ts';
 import { steadyRoundTrips } from '../state/round-trips.ts';
+import { toShownStatus } from '../state/shown-status.ts';
 import { notify, type State } from '../state/state.ts';
 import { isPresent } from './keys.ts';
 
@@ -71,7 +71,7 @@ export function showMoment(state: State, { moment, move, begins = null }: Messag
     );
   }
   const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
-  return showData({ ...state, live, moment, flash: null }, { ...moment, status: alignStatuses(moment.status) });
+  return showData({ ...state, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status) });
 }
 
 export function returnToLive(state: State): State {

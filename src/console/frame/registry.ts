@@ -1,11 +1,11 @@
 /** Collects the keys of all panes, and creates the first state. */
 
-import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import type { KeyBinding } from '../input/keymap.ts';
 import { NO_METRICS } from '../state/metrics.ts';
 import { type Binding, type Panes, type Registry, registry, type View } from '../state/pane.ts';
 import { NO_PREDICTIONS } from '../state/predictions.ts';
 import { steadyRoundTrips } from '../state/round-trips.ts';
+import { toShownStatus } from '../state/shown-status.ts';
 import { goTo, type State } from '../state/state.ts';
 import { NO_TRAFFIC } from '../state/traffic-generator.ts';
 import { GENERAL_KEYS } from './general-keys.ts';
@@ -56,7 +56,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     torture: null,
     clusterFlags: {},
     ...start,
-    status: alignStatuses(start.status),
+    status: toShownStatus(start.status),
     pinned,
     writable: start.writable && pinned === null,
     keymap: start.capabilities.has('virtual-time') ? inVirtualTime(keymap) : keymap,

@@ -1,6 +1,5 @@
 /** The reducer: computes the next state and its effects from a message. Pure, since messages carry the time. */
 
-import { alignStatuses } from '../../ops/explain/one-moment.ts';
 import { appendOutput, ask, finishCommand } from '../actions/commands.ts';
 import { showMoment } from '../actions/travel.ts';
 import { addEvents } from '../state/events.ts';
@@ -13,6 +12,7 @@ import { reportOutcomes } from '../state/prediction-reports.ts';
 import { updatePredictions } from '../state/predictions.ts';
 import { updateRate } from '../state/rate.ts';
 import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-trips.ts';
+import { toShownStatus } from '../state/shown-status.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
 import { takeClick, takeKey } from './input.ts';
@@ -79,7 +79,7 @@ function apply(state: State, message: Message): State {
 
 function takeData(before: State, message: Message & { type: 'data' }): State {
   const { ownsNodes, checks, events, dropped } = message;
-  const status = alignStatuses(message.status);
+  const status = toShownStatus(message.status);
   const { now, wall, live } = before;
   const present = addEvents(live?.events ?? before.events.items, events);
   const items = live === null ? present : before.events.items;

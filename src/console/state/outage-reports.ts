@@ -28,7 +28,7 @@ export function reportOutages(state: State): State {
     const text = `writes resume after ${formatOutageLength(from, to)}`;
     return addOwnEvent(reported.set(state, { to }), { ...note, time: state.wall, severity: 'info', text });
   }
-  if (from === known.from || state.wall - from < LASTING_MS) return state;
+  if (from <= known.from || state.wall - from < LASTING_MS) return state;
   return addOwnEvent(reported.set(state, { from }), {
     ...note,
     time: state.wall,

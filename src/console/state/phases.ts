@@ -52,10 +52,32 @@ export function addPhase(
   const last = phases.at(-1);
   if (last === undefined) return [phase];
   if (keyOf(last) === keyOf(phase)) return phases;
-  const earliest = Math.max(last.at, Math.min(at, evidence.previousAt) - FAULT_SEEN_MS);
+  const seenSince = Math.min(at, evidence.previousAt) - FAULT_SEEN_MS;
+  const earliest = Math.max(last.at, Math.min(seenSince, (findLeaderFault(last, faults)?.since ?? at) - 1));
   const added =
     phase.term > last.term ? dateElection(last, phase, cluster, earliest, evidence) : [datePhase(last, phase, cluster, earliest)];
-  return [...phases, ...added].slice(-MAX_PHASES);
+  return dateLeaderLoss([...phases, ...added].slice(-MAX_PHASES), faults, evidence.events);
+}
+
+const STOPPING_FAULTS: readonly ActiveFault['kind'][] = ['kill', 'power-loss', 'pause', 'isolate'];
+
+const findLeaderFault = ({ at, leader }: Phase, faults: readonly ActiveFault[]): ActiveFault | undefined =>
+  faults.findLast(({ kind, nodes, since }) => since >= at && STOPPING_FAULTS.includes(kind) && nodes.some((id) => id === leader));
+
+/** A busy console may see an outage seconds late, and its cause later still. So the newest outage is dated again with each phase. */
+function dateLeaderLoss(
+  phases: readonly Phase[],
+  faults: readonly ActiveFault[],
+  events: readonly ClusterEvent[],
+): readonly Phase[] {
+  const index = phases.findLastIndex(({ reason }, i) => reason !== null && phases[i - 1]?.reason === null);
+  const [before, first] = [phases[index - 1], phases[index]];
+  if (before === undefined || first === undefined) return phases;
+  const candidacy = events.find(
+    ({ raft, time }) => raft?.type === 'role' && raft.role === 'candidate' && raft.term > before.term && time >= before.at,
+  );
+  const at = findLeaderFault(before, faults)?.since ?? candidacy?.time ?? first.at;
+  return at < first.at ? phases.with(index, { ...first, at }) : phases;
 }
 
 function datePhase(last: Phase, phase: Phase, cluster: ClusterStatus, earliest: number): Phase {

@@ -101,7 +101,7 @@ export const GLOSSARY: readonly Term[] = [
     'scenario figure-7',
   ],
   [
-    'log conflict|conflict|conflicting entries|truncation|figure 7|log inconsistencies',
+    'log conflict|log repair|conflict|conflicting entries|truncation|figure 7|log inconsistencies',
     'A follower may have entries of an old term that never reached a majority. The leader finds the last entry on which both logs agree, and the follower replaces everything after it (§5.3).',
     'scenario figure-7',
   ],

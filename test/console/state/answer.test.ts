@@ -1,6 +1,7 @@
 /** The last command and its answer, and `at`, on simulated nodes. */
 
 import { expect, it } from 'vitest';
+import { ConsoleSession } from '../../support/console-session.ts';
 import { SimulatedConsole } from '../../support/simulated-console.ts';
 
 async function open(): Promise<SimulatedConsole> {
@@ -59,4 +60,29 @@ it('asks one side of a partition, and explains its answers', async () => {
   await expect(
     cluster.session.driver.kvAt?.(cluster.driver.status().leader ?? expect.fail('no leader')).put('a', 'b'),
   ).rejects.toThrow('Read-only');
+});
+
+it('makes a log conflict with the line that a refusal names, and offers to replay the election', async () => {
+  const cluster = await open();
+  const line = 'at leader --isolate put x lost';
+  await ask(cluster, 'isolate n5', 1_500);
+  expect(await ask(cluster, 'at n5 put x lost')).toContain(`heal, then ${line}`);
+  await ask(cluster, 'heal', 1_000);
+  await cluster.press('W');
+  expect(await ask(cluster, line)).toContain('Read-only');
+  await cluster.press('W');
+  await ask(cluster, 'at leader --isolate put');
+  expect(cluster.driver.status().faults).toEqual([]);
+  await cluster.press('escape');
+  expect(await ask(cluster, `${line} --deadline 2s`, 2_500)).toMatch(/\(unknown\) n1 reaches 1 of 5 nodes/);
+  expect(await cluster.press('escape')).toMatch(/x=lost.*< replay.*H heal all/s);
+  await ask(cluster, 'heal', 1_500);
+  expect(await ask(cluster, 'get x')).toContain('(nil)');
+});
+
+it.each([
+  ['why log repair', 'A follower may have entries of an old term'],
+  ['add node', 'member add'],
+])('answers %s', async (line, answer) => {
+  expect(await new ConsoleSession().press(`:${line}`, 'enter')).toContain(answer);
 });

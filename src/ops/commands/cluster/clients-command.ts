@@ -1,9 +1,9 @@
 /** The `clients` command: who calls each node, on both ports. */
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClientList, ListedClient } from '../../cluster/driver.ts';
+import { alignNames } from '../align-names.ts';
 import { defineCommand } from '../command.ts';
 
 export const NO_CLIENT_LIST =
@@ -25,9 +25,7 @@ export function describeLeases({ clients, leases = 0 }: ClientList): readonly st
   const missing = leases - clients.reduce((sum, client) => sum + client.leases, 0);
   if (missing === 0) return [total];
   if (missing < 0) return [`${total} A lease counts at each node that has served it.`];
-  return [
-    `${total} At least ${formatWithCommas(missing)} ${missing === 1 ? 'is' : 'are'} in no row; the command lease lists all.`,
-  ];
+  return [total, `At least ${formatWithCommas(missing)} ${missing === 1 ? 'is' : 'are'} in no row; the command lease lists all.`];
 }
 
 export const CLIENTS_COMMAND = defineCommand({
@@ -52,7 +50,7 @@ export const CLIENTS_COMMAND = defineCommand({
     ]);
     const hasAnswer = list.unlisted.length < driver.status().nodes.length;
     const withoutRows = hasAnswer ? [NO_CLIENTS] : [];
-    const listed = rows.length > 0 ? alignTextColumns([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
+    const listed = rows.length > 0 ? await alignNames([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
     return { lines: [...listed, ...describeUnlisted(list), ...describeLeases(list)], json: list, exit: hasAnswer ? 0 : 4 };
   },
 });

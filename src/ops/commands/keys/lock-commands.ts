@@ -3,7 +3,6 @@
 import { hostname } from 'node:os';
 import { RpcError } from '../../../base/errors.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
-import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -16,6 +15,7 @@ import { type ElectionWinner, NameElection } from '../../../client/lock/name-ele
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { clusterFlagsOf, formatCommand } from '../advised-command.ts';
+import { alignNames } from '../align-names.ts';
 import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
@@ -264,7 +264,7 @@ export const LOCKS_COMMAND = defineCommand({
     });
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
     return noteReadablePart(context.driver, '', {
-      lines: rows.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [2, 3]),
+      lines: rows.length === 0 ? ['(empty)'] : await alignNames([columns, ...rows], [2, 3]),
       raw: names
         .map(({ claims, name: owned }) => `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`)
         .join(''),
@@ -275,7 +275,7 @@ export const LOCKS_COMMAND = defineCommand({
   },
 });
 
-function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult {
+async function listClaimsOn(name: string, claims: readonly KeyValue[]): Promise<CommandResult> {
   const rows = claims.map(({ createRevision, lease, value }, at) => [
     at === 0 ? 'owner' : `waiting, position ${at}`,
     formatOwner(value),
@@ -284,7 +284,7 @@ function listClaimsOn(name: string, claims: readonly KeyValue[]): CommandResult 
   ]);
   const columns = ['CLAIM', 'BY', 'TOKEN', 'LEASE'];
   return {
-    lines: rows.length === 0 ? ['(nil)'] : alignTextColumns([columns, ...rows], [2, 3]),
+    lines: rows.length === 0 ? ['(nil)'] : await alignNames([columns, ...rows], [2, 3]),
     raw: claims.map(({ key, value }) => `${formatTsvRow([key, value])}\n`).join(''),
     json: { name, claims: claims.map(keyValueToJson) },
     exit: rows.length === 0 ? 3 : 0,

@@ -1,12 +1,12 @@
 /** The `usage` command: shows which key prefixes use the most storage and get the most writes, and from which clients. */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatAge } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
+import { alignNames } from '../align-names.ts';
 import { defineCommand } from '../command.ts';
 import { noteReadablePart } from './readable-part.ts';
 
@@ -22,18 +22,18 @@ export const PREFIX_USAGE_COMMAND = defineCommand({
     const prefix = args.values.get('prefix') ?? '';
     const report = await driver.usage(prefix, { needsBytes: true, signal });
     return noteReadablePart(driver, prefix, {
-      lines: formatUsage(report, prefix, wall ?? Date.now()),
+      lines: await formatUsage(report, prefix, wall ?? Date.now()),
       json: { prefix, ...report },
       exit: 0,
     });
   },
 });
 
-function formatUsage(
+async function formatUsage(
   { keys, recentWrites, rows, since }: KeyStorageUsageByPrefix,
   prefix: string,
   wall: number,
-): readonly string[] {
+): Promise<readonly string[]> {
   if (rows.length === 0) return [prefix === '' ? 'The store is empty.' : `No key begins with ${quoteConsoleShellWord(prefix)}.`];
   const total = rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
   const cells = rows.map(({ bytes, keys: count, prefix: name, writers, writes }) => [
@@ -47,7 +47,7 @@ function formatUsage(
   const span =
     since === null ? '' : `; writes: the newest ${formatWithCommas(recentWrites)}, from the last ${formatAge(wall - since)}`;
   return [
-    ...alignTextColumns([['PREFIX', 'KEYS', 'BYTES', 'SHARE', 'WRITES', 'WRITERS'], ...cells], [1, 2, 3, 4]),
+    ...(await alignNames([['PREFIX', 'KEYS', 'BYTES', 'SHARE', 'WRITES', 'WRITERS'], ...cells], [1, 2, 3, 4])),
     `${formatCountWithNoun(keys, 'key')}${span}`,
   ];
 }

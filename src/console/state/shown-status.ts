@@ -1,0 +1,20 @@
+/** Turns a driver's status into the one that the console draws. */
+
+import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { alignStatuses } from '../../ops/explain/one-moment.ts';
+
+export const toShownStatus = (cluster: ClusterStatus): ClusterStatus => alignStatuses(withoutRemovedNodes(cluster));
+
+/** The folder of a local cluster still lists a node that was removed through a URL. */
+function withoutRemovedNodes(cluster: ClusterStatus): ClusterStatus {
+  if (cluster.dir === null) return cluster;
+  const leader = findLeaderNode(cluster);
+  const isMember = ({ id, status }: ObservedNode): boolean => {
+    const configuration = (leader?.status ?? status)?.configuration;
+    if (configuration === undefined || configuration.voters.length === 0) return true;
+    const { voters, outgoing, learners } = configuration;
+    return [leader?.id, ...voters, ...outgoing, ...learners].includes(id);
+  };
+  return cluster.nodes.every(isMember) ? cluster : { ...cluster, nodes: cluster.nodes.filter(isMember) };
+}
