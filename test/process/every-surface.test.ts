@@ -13,70 +13,14 @@ import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import type { PartialCommandResult } from '../../src/ops/commands/command.ts';
-import { findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
 import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
+import { TABLE } from '../support/surface-table.ts';
 import { EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 const { signal } = new AbortController();
-
-/** A line, its exit code, and a part of its JSON. Each row starts from the state that the rows above it leave. */
-const TABLE: readonly (readonly [string, number, string])[] = [
-  ['put x older', 0, '"revision":1'],
-  ['put x newest', 0, '"revision":2'],
-  ['get x', 0, 'newest'],
-  ['get x --rev 1', 0, 'older'],
-  ['get x --rev 99', 2, 'INVALID_PARAMS'],
-  ['get x --consistency stale', 0, 'newest'],
-  ['get x --consistency lease', 0, 'newest'],
-  ['get missing', 3, 'null'],
-  ['cas x older other', 3, '"current":"newest"'],
-  ['cas y first --absent', 0, '"swapped":true'],
-  [`txn 'value(y) = first' then 'put a/1 one' 'put a/2 二' 'get x'`, 0, 'newest'],
-  [`txn 'version(y) = 0' then 'del y' else 'get y'`, 3, 'first'],
-  [`txn 'put y 1' 'put y 2'`, 2, 'only once'],
-  ['range --rev 1', 0, 'older'],
-  ['range --prefix a/ --reverse --limit 1', 0, '二'],
-  ['range --count', 0, '"count":4'],
-  ['keys a/', 0, 'a/2'],
-  ['search 二', 0, 'a/2'],
-  ['search nothing', 3, '"matches":[]'],
-  ['copy a/1 a/2', 3, 'would replace'],
-  ['rename a/ b/ --prefix --dry-run', 0, 'b/2'],
-  ['usage', 0, '"keys":4'],
-  ['del x --if-revision 1', 3, '"deleted":false'],
-  ['del x', 0, '"deleted":true'],
-  ['history x', 0, 'older'],
-  ['history x --before 2', 0, 'older'],
-  ['watch x --rev 2 --previous --limit 2', 0, 'older'],
-  ['watch --prefix a/ --rev 1 --limit 2', 0, '二'],
-  ['del --prefix a/', 0, '"deleted":2'],
-  ['history a/ --prefix', 0, '"type":"delete"'],
-  ['revert --prefix a/ --to 4 --dry-run', 0, '"action":"restore"'],
-  ['compact 3', 0, '3'],
-  ['get x --rev 1', 1, 'COMPACTED'],
-  ['watch x --rev 1', 1, 'COMPACTED'],
-  ['put z 1 --lease 999', 3, 'LEASE_NOT_FOUND'],
-  ['put brief 1 --ttl 1h', 0, '"revision":7'],
-  ['get brief', 0, '"lease"'],
-  ['claim job --owner', 3, 'null'],
-  ['retry', 1, '"retried":null'],
-  ['lease grant 1h', 0, '3600000'],
-  ['put job/{hex} ann --lease {lease}', 0, '"revision":8'],
-  ['lease ttl {lease} --keys', 0, 'job/'],
-  ['lease keep-alive {lease} --once', 0, '3600000'],
-  ['lease ls', 0, '"count":2'],
-  ['locks', 0, 'ann'],
-  ['claim job --owner', 0, 'ann'],
-  ['lock job --try', 4, 'job'],
-  ['lease revoke {lease}', 0, '"deleted":1'],
-  ['lease ttl {lease}', 3, 'LEASE_NOT_FOUND'],
-  ['lock job', 0, '"token"'],
-  ['locks', 0, '[]'],
-  ['revert a/1', 0, '"done":1'],
-];
 
 /** Times, and what depends on the number of sessions that a surface opens. */
 const VARYING = new Set(['index', 'term', 'time', 'since', 'session', 'lease', 'remainingMs', 'writers']);
@@ -124,11 +68,6 @@ function inVirtualTime(rows = TABLE): ReturnType<typeof runTable> {
   virtualResults.set(rows, results);
   return results;
 }
-
-it('has a row for every store command', () => {
-  const names = listAvailableCommands('shell', null).flatMap(({ group, name }) => (group === 'keys and values' ? name : []));
-  expect(new Set(TABLE.map(([line]) => findCommand(line.split(' ')[0] ?? '')?.name))).toEqual(new Set(names));
-});
 
 it('gives the results of the table in virtual time', async () => {
   expect(await inVirtualTime()).toEqual(TABLE.map(([line, exit, part]) => ({ line, exit, json: expect.stringContaining(part) })));
