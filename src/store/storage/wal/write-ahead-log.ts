@@ -61,7 +61,10 @@ export class WriteAheadLog implements RaftLogStore {
   #buffer: GroupBuffer;
   #pending: PendingAppend[] = [];
   #isWriting = false;
-  /** True from when entries did not fit on the disk until no append waits. Those that wait are refused too, to avoid a gap. */
+  /**
+   * True from when entries did not fit on the disk until no append waits. Those that wait are refused too, even after a snapshot,
+   * because the caller appends them all again.
+   */
   #refusesEntries = false;
   #failure: StorageError | null = null;
   #onClosed: ErrorFirstCallback | null = null;
@@ -151,28 +154,25 @@ export class WriteAheadLog implements RaftLogStore {
   #writeNextGroup(): void {
     const group = this.#takeGroup();
     if (group.length === 0) {
-      this.#refusesEntries = false;
+      if (this.#refusesEntries) this.#acceptEntries();
       if (this.#onClosed !== null) this.#closeFiles(this.#onClosed);
       return;
     }
     this.#isWriting = true;
     this.#writeHardState(group, (error) => {
       if (error !== null) this.fail(error);
-      // After a group that restarts the log, entries are accepted again: a snapshot replaces those that were refused on a full
-      // disk, so they leave no gap.
-      if (group[0]?.batch.reset !== undefined) this.#refusesEntries = false;
-      if (error !== null || this.#refusesEntries) return this.#complete(group);
+      if (error !== null) return this.#complete(group);
       runInSequence([(next) => this.#reset(group, next), (next) => this.#markAndWriteEntries(group, next)], (failed) => {
-        if (this.#options.room.shouldRetry(failed)) this.#refuseWaitingEntries();
+        if (this.#options.room.shouldRetry(failed)) this.#refusesEntries = true;
         else if (failed !== null) this.fail(failed);
         this.#complete(group);
       });
     });
   }
 
-  /** Refuses the log entries that wait for a full disk. The log continues after the last durable entry. */
-  #refuseWaitingEntries(): void {
-    this.#refusesEntries = true;
+  /** Ends a refusal. No append waits, so the log continues after what is on the disk. */
+  #acceptEntries(): void {
+    this.#refusesEntries = false;
     this.#lastIndex = this.#last.index;
     this.#commitHint = this.#storedCommitHint;
     this.#buffer = new GroupBuffer(this.#storedCommitHint);
@@ -223,6 +223,10 @@ export class WriteAheadLog implements RaftLogStore {
 
   /** An older release would skip newer kinds of entries. It refuses a directory with their format mark, which is stored first. */
   #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
+    if (this.#refusesEntries) {
+      done(null);
+      return;
+    }
     let format = 0;
     for (const { batch } of group) for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
     this.#options.formatMark.raise(format, (error) => (error === null ? this.#writeEntries(group, done) : done(error)));

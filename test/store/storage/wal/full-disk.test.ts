@@ -84,6 +84,29 @@ class LogUnderTest {
     this.#checkRestarts();
   }
 
+  /** Appends an entry, a snapshot and two committed entries without waiting. The log may store no entry after a refused one. */
+  installSnapshotAmidWrites(): void {
+    const reset = this.#takeSnapshot(this.#lastIndex + 10);
+    const { index } = reset.last;
+    const entryAt = (at: number, size: number): RaftPersistBatch => ({
+      hardState: null,
+      entries: [{ index: asLogIndex(at), term: this.#term, time: asWallClockTime(1), kind: 'command', data: 'x'.repeat(size) }],
+      commit: asLogIndex(at),
+    });
+    const batches = [entryAt(this.#lastIndex + 1, LARGE), { ...entryAt(index + 1, SMALL), reset }, entryAt(index + 2, SMALL)];
+    let isRefused = false;
+    this.#lastIndex = index;
+    for (const batch of batches) {
+      if (isRefused && batch.reset === undefined) break;
+      this.#opened.store.append(isRefused ? { ...batch, entries: [], commit: index } : batch, (_error, lacksRoom) => {
+        isRefused ||= lacksRoom === true;
+        if (!isRefused && batch.commit > index) this.#stored.set(++this.#lastIndex, 'x'.repeat(SMALL));
+      });
+    }
+    this.#append({});
+    this.#checkRestarts();
+  }
+
   /** Lets the log look for room again. */
   retry(): void {
     for (const retry of this.#retries.splice(0)) retry();
@@ -143,6 +166,8 @@ function exercise(log: LogUnderTest): void {
   writeEach(MEDIUM);
   log.installSnapshot();
   writeEach(SMALL, MEDIUM);
+  log.installSnapshotAmidWrites();
+  writeEach(SMALL);
 }
 
 describe('a log whose disk reports ENOSPC', () => {
