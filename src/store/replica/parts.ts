@@ -3,6 +3,7 @@
 import type { ErrorKind } from '../../base/errors.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { RaftCoreInput, RaftStatus } from '../raft/messages.ts';
+import { AcknowledgementGuard } from './acknowledgement-guard.ts';
 import { ReplicaAppliedState } from './applied-state.ts';
 import { ClientCalls } from './client-calls.ts';
 import { createReplicaRaftCore } from './create-core.ts';
@@ -42,6 +43,7 @@ export interface ReplicaParts {
   readonly transport: RaftTransport;
   readonly entryGate: EntryGate;
   readonly stateExchange: StateExchange;
+  readonly acknowledgements: AcknowledgementGuard;
   readonly persister: Persister;
   readonly snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
@@ -74,7 +76,9 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     onSnapshotError: options.onSnapshotError ?? (() => {}),
     onHistoryLost: options.onHistoryLost ?? (() => {}),
   });
+  const acknowledgements = new AcknowledgementGuard(recovered.hardState.term, core.durableIndex);
   const persister = new Persister({
+    acknowledgements,
     clock,
     logStore,
     transport,
@@ -126,6 +130,7 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     transport,
     entryGate,
     stateExchange,
+    acknowledgements,
     persister,
     snapshotter,
     fullDisk,

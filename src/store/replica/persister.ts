@@ -6,7 +6,9 @@
  * When the log store calls back, the persister sends the waiting messages and confirms each Ready through `onPersisted`.
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
+import { toError } from '../../base/cluster-error.ts';
 import type { RaftReady } from '../raft/messages.ts';
+import type { AcknowledgementGuard } from './acknowledgement-guard.ts';
 import type { FullDiskHandler } from './full-disk-handler.ts';
 import type { RaftLogStore, RaftTransport, ReplicaClock } from './ports.ts';
 import type { Snapshotter } from './snapshotter.ts';
@@ -16,6 +18,7 @@ export interface PersisterOptions {
   readonly logStore: Pick<RaftLogStore, 'append' | 'isFull'>;
   readonly countDiskOperations?: (() => number) | undefined;
   readonly transport: RaftTransport;
+  readonly acknowledgements: AcknowledgementGuard;
   readonly fullDisk: Pick<FullDiskHandler, 'onNoRoom' | 'onStored'>;
   readonly snapshotter: Pick<Snapshotter, 'receivePiece'>;
   /** Called when Ready number `seq` is durable. The Raft core learns it in its next turn. */
@@ -80,22 +83,28 @@ export class Persister {
 
   /** Called when the log store has written a batch of entries. It calls back in the order of the batches. */
   #onWritten(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
-    const { clock, fullDisk, onFatal } = this.#options;
+    const { acknowledgements, clock, fullDisk, onFatal } = this.#options;
     this.#completedAt = clock.now();
     if (lacksRoom) for (const batch of this.#batches) batch.dropsMessages = true;
     const { readys, dropsMessages } = this.#batches.shift() ?? { readys: [], dropsMessages: true };
     if (error !== null) onFatal(error);
     if (error !== null || this.#stopped) return;
+    if (ready.persist !== null) acknowledgements.onWritten(ready.persist, lacksRoom);
     if (lacksRoom && ready.seq !== null) fullDisk.onNoRoom(ready.seq);
     else if ((ready.persist?.entries.length ?? 0) > 0) fullDisk.onStored();
-    for (const each of readys) {
-      if (!dropsMessages) this.#send(each);
-      if (!lacksRoom || each !== ready) this.#confirm(each);
+    try {
+      for (const each of readys) {
+        if (!dropsMessages) this.#send(each);
+        if (!lacksRoom || each !== ready) this.#confirm(each);
+      }
+    } catch (failure) {
+      onFatal(toError(failure));
     }
   }
 
   #send({ messagesAfterPersist, piecesReceived }: RaftReady): void {
-    const { snapshotter, transport } = this.#options;
+    const { acknowledgements, snapshotter, transport } = this.#options;
+    acknowledgements.check(messagesAfterPersist);
     // These messages are not flushed one by one. A sync often stores the batches of several turns, whose messages are then sent
     // together.
     for (const message of messagesAfterPersist) transport.send(message);

@@ -142,7 +142,8 @@ export class Replica {
   }
 
   #sendAndStore(ready: RaftReady, now: Millis): void {
-    const { entryGate, persister, snapshotter, transport } = this.#parts;
+    const { acknowledgements, entryGate, persister, snapshotter, transport } = this.#parts;
+    acknowledgements.onReady(ready);
     // These messages do not depend on the disk. They are sent now, so that the other members can work while this turn continues.
     // The gate holds back entries that a member of an older release could not read.
     for (const message of ready.messages) transport.send(entryGate.filter(message));
