@@ -12,6 +12,8 @@ export interface Edit {
 
 /** Narrows the seeds to those that are likely to show a bug, so that a search needs few of them. */
 export interface Aim extends SimOptionOverrides {
+  /** Runs the seeds exactly as `simulate` does, to show that they find the bug without any aim. */
+  readonly isOrdinary?: true;
   /** Replaces options that the seed has drawn. */
   readonly options?: Partial<SimOptions>;
   /** A seed for which this is false is skipped without a run. */

@@ -17,6 +17,7 @@ const PLAIN = {
   folders: false,
   hardship: null,
   bursts: false,
+  shortPauses: false,
   variesClients: false,
 } as const;
 
@@ -31,7 +32,7 @@ export async function isSeedSlow(seed: number): Promise<boolean> {
 const MAX_SEED = 1_000_000;
 
 export const optionsOf = (seed: number, aim: Aim): SimOptions => ({
-  ...generateSimOptions(seed, { ...PLAIN, ...aim }),
+  ...generateSimOptions(seed, aim.isOrdinary ? {} : { ...PLAIN, ...aim }),
   ...aim.options,
 });
 

@@ -25,6 +25,7 @@ import { chooseHardship, type Hardship } from './faults/hardships.ts';
 import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock.ts';
 import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
+import { hasShortPauses } from './faults/short-pauses.ts';
 import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
 import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
 import { chooseWrongFolders, type WrongFolders } from './faults/wrong-folders.ts';
@@ -82,6 +83,8 @@ export interface SimOptions {
   readonly logTailUnits: number;
   readonly faults: number;
   readonly faultKinds: readonly SimFaultKind[];
+  /** Whether the nodes pause briefly and constantly, besides their other faults (faults/short-pauses.ts). */
+  readonly shortPauses: boolean;
   /** Whether further faults wait for windows (faults/aimed-faults.ts). */
   readonly aimsFaults: boolean;
   /** Whether clients also write keys, values, transactions and sequence numbers at the limits (clients/edges.ts). */
@@ -135,6 +138,8 @@ export interface SimOptionOverrides {
   readonly hardship?: Hardship | null;
   /** Default: most seeds have bursts. */
   readonly bursts?: boolean;
+  /** Default: some seeds have short pauses. */
+  readonly shortPauses?: boolean;
   /** Default: some seeds have programs. */
   readonly programs?: LastClientFault | null;
   /** Default: true. */
@@ -207,6 +212,7 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     segmentBytes: pick([8_192, 32_768, 262_144]),
     faults: Math.max(1, Math.round((random.integer(20, 45) * seconds) / SECONDS)),
     faultKinds: drawKinds(random).filter((kind) => leases === null || fitsLeases(kind, leases)),
+    shortPauses: overrides.shortPauses ?? hasShortPauses(seed),
     ...drawMembers(seed, nodes, leases !== null, overrides.changeMembers === true),
     storm: pick<SimOptions['storm']>([null, null, null, 'echo', 'short-reigns', 'short-reigns']),
     ailment: drawUnhealedFault(random, seed),
@@ -501,6 +507,7 @@ function faultRows(options: SimOptions): readonly (readonly [name: string, value
   return [
     ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
     ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
+    ['short pauses', options.shortPauses ? 'yes' : 'no'],
     ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],
     ['first start', firstStartWords(options.firstStart)],
     ['lost disks', options.lostDisks === 'none' ? 'none' : `of a ${options.lostDisks}`],

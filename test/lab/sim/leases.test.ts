@@ -31,6 +31,7 @@ const SETTING: Partial<SimOptions> = {
   firstStart: SIM_IMMEDIATE_FIRST_START,
   lostDisks: 'none',
   hardship: null,
+  shortPauses: false,
 };
 
 /** Few seeds show the stale read, and one of the first from here on does. */

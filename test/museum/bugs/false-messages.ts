@@ -140,6 +140,6 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     title: 'A follower acknowledges entries that arrive just before it learns that its disk is full',
     source: 'release 0.6.0',
     edits: [{ file: 'store/raft/durability.ts', find: 'this.onRefused(this.#durableIndex);', replace: '' }],
-    caught: { by: 'test', file: 'store/raft/full-disk.test.ts', name: 'a follower does not acknowledge' },
+    caught: { by: 'simulation', breaks: /^entries are on the disk/, isOrdinary: true },
   },
 ];

@@ -87,6 +87,7 @@ export class SimFaultInjector {
       node.disk.hang(false);
       node.clock.heal();
       node.setQuota(null);
+      node.setBusy(false);
       node.resume();
       if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) node.crash('it has lost files');
       node.start();

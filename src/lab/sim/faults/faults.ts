@@ -9,6 +9,7 @@ import { SIM_FOLDER_FAULTS } from './kinds/folder.ts';
 import { SIM_DISTURBANCE_FAULTS, SIM_ELECTION_FAULTS } from './kinds/leadership.ts';
 import { SIM_LINK_FAULTS } from './kinds/link.ts';
 import { SIM_MEMBER_FAULTS } from './kinds/members.ts';
+import { SIM_RECURRING_FAULTS } from './kinds/recurring.ts';
 import type { Window } from './windows.ts';
 
 const SIM_FAULTS = {
@@ -20,6 +21,7 @@ const SIM_FAULTS = {
   ...SIM_DISTURBANCE_FAULTS,
   ...SIM_ELECTION_FAULTS,
   ...SIM_MEMBER_FAULTS,
+  ...SIM_RECURRING_FAULTS,
 };
 
 export type SimFaultKind = keyof typeof SIM_FAULTS;
@@ -45,7 +47,7 @@ export const SIM_FAULT_KINDS = Object.keys(SIM_FAULTS) as readonly SimFaultKind[
 
 /**
  * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other kinds (new-disks.ts, wrong-folders.ts,
- * nemesis.ts, member-changes.ts, aimed-faults.ts).
+ * nemesis.ts, member-changes.ts, aimed-faults.ts, short-pauses.ts).
  */
 export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.filter(
   (kind) => DESCRIPTORS[kind].draw !== undefined,

@@ -10,6 +10,7 @@ import { randomFault, type ScheduledSimFault } from './faults.ts';
 import { FaultRandomizer } from './kinds/fault-randomizer.ts';
 import { randomMemberChanges, SHRINK_FAULTS, SHRINK_MS } from './member-changes.ts';
 import { randomDiskLosses } from './new-disks.ts';
+import { drawShortPauses } from './short-pauses.ts';
 import { isolateSlowLeader } from './slow-leader.ts';
 import { drawFolderFaults } from './wrong-folders.ts';
 
@@ -55,9 +56,9 @@ export function randomFaultSchedule(options: SimOptions, random: RandomSource): 
   const aimed = drawAimedFaults(options, draw, endMs);
   const spaceErrors = randomSpaceErrors(options.nodes, endMs, random.fork('space errors'));
   const forBursts = options.bursts ? drawBurstFaults(options, endMs, random.fork('bursts')) : [];
-  return [...all, ...forBursts, ...aimed, ...spaceErrors, ...drawFolderFaults(options.folders, draw, endMs)].toSorted(
-    (a, b) => a.atMs - b.atMs,
-  );
+  const ofFolders = drawFolderFaults(options.folders, draw, endMs);
+  const pauses = options.shortPauses ? drawShortPauses(options.nodes, endMs, random.fork('short pauses')) : [];
+  return [...all, ...forBursts, ...aimed, ...spaceErrors, ...ofFolders, ...pauses].toSorted((a, b) => a.atMs - b.atMs);
 }
 
 const FILE_ERROR_SEED_SHARE = 0.3;

@@ -329,6 +329,10 @@ export class SimNode {
     this.#process?.resume();
   }
 
+  setBusy(isBusy: boolean): void {
+    this.#process?.setBusy(isBusy);
+  }
+
   release(message: RaftMessage): void {
     this.#parts?.transport.release(message);
   }

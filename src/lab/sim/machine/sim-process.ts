@@ -15,8 +15,10 @@ export class SimProcess {
   readonly clock: Clock;
   readonly #machineClock: SimClock;
   #isAlive = true;
-  /** Callbacks that wait until the process continues; null if it is not paused. */
-  #held: (() => void)[] | null = null;
+  #isPaused = false;
+  #isBusy = false;
+  /** Callbacks that wait until the process is neither paused nor busy. */
+  #held: (() => void)[] = [];
 
   constructor(machine: string, machineClock: SimClock, queue: EventQueue) {
     this.machine = machine;
@@ -37,13 +39,13 @@ export class SimProcess {
   }
 
   get isPaused(): boolean {
-    return this.#held !== null;
+    return this.#isPaused;
   }
 
   enter(run: () => void): void {
     if (!this.#isAlive) return;
-    if (this.#held === null) run();
-    else this.#held.push(run);
+    if (this.#isPaused || this.#isBusy) this.#held.push(run);
+    else run();
   }
 
   /** A timer without Node's lower bound. */
@@ -59,18 +61,29 @@ export class SimProcess {
   }
 
   pause(): void {
-    this.#held ??= [];
+    this.#isPaused = true;
   }
 
   resume(): void {
-    const held = this.#held ?? [];
-    this.#held = null;
-    for (const run of held) this.enter(run);
+    this.#isPaused = false;
+    this.#runHeld();
+  }
+
+  /** A busy process handles nothing, like a paused one. The two states are separate, so that one fault does not end the other. */
+  setBusy(isBusy: boolean): void {
+    this.#isBusy = isBusy;
+    this.#runHeld();
   }
 
   end(): void {
     this.#isAlive = false;
-    this.#held = null;
+    this.#isPaused = false;
+    this.#held = [];
+  }
+
+  #runHeld(): void {
+    if (this.#isPaused || this.#isBusy) return;
+    for (const run of this.#held.splice(0)) this.enter(run);
   }
 
   #every(intervalMs: number, run: () => void): CancelTimer {
