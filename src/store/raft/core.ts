@@ -41,6 +41,8 @@ import type { LogEntry, LogEntryId, MembershipConfiguration, SnapshotMetadata, S
 import type { MessageVerdict } from './verdict.ts';
 import { isWellFormedRaftMessage } from './well-formed.ts';
 
+const isGrantedVote = (message: RaftMessage): boolean => message.type === 'vote-reply' && message.granted && !message.preVote;
+
 export class RaftCore {
   readonly #state: RaftState;
   #role: RaftRoleHandler;
@@ -383,6 +385,7 @@ export class RaftCore {
     }
     if (message.term < state.term) {
       state.verdict = 'older-term';
+      if (isGrantedVote(message)) state.timer.onLateVote();
       // An old leader must learn of the newer term. Otherwise this node, which keeps that term, would never be led again.
       if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);
       // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.

@@ -11,6 +11,8 @@ import type { RandomSource } from '../../base/random.ts';
 
 /** An ordinary failover may take this many terms, because candidates can split the votes. */
 const USUAL_TERMS = 3;
+/** Terms also fail through crashes and lost messages, after which a longer wait would only delay the next leader. */
+const USUAL_BACKOFF_TIMEOUTS = 2;
 /**
  * A voter may have to write a term and then its vote. Each takes four operations, and a disk that needs two election timeouts for
  * one operation counts as stuck. So waiting longer gains no vote.
@@ -33,6 +35,7 @@ export class ElectionTimer {
   /** The random time that repeated split votes add to the timeout. */
   #spreadMs = 0;
   #termsWithoutLeader = 0;
+  #hasSlowVoter = false;
   /** The candidates that were refused for their older logs since the timeout began. */
   readonly #refused = new Set<NodeId>();
 
@@ -114,6 +117,12 @@ export class ElectionTimer {
   /** Notes that a leader is known. */
   onLeaderKnown(): void {
     this.#termsWithoutLeader = 0;
+    this.#hasSlowVoter = false;
+  }
+
+  /** Notes that a vote has arrived after its term. Until a leader is known, the backoff may then grow beyond the usual one. */
+  onLateVote(): void {
+    this.#hasSlowVoter = true;
   }
 
   /**
@@ -123,7 +132,8 @@ export class ElectionTimer {
    */
   allowForDisks(now: Millis, writeMs: number): void {
     const failedTerms = this.#termsWithoutLeader - USUAL_TERMS;
-    const backoffMs = failedTerms > 0 ? 2 ** (failedTerms - 1) * this.#electionMs : 0;
+    const maxTimeouts = this.#hasSlowVoter ? MAX_ALLOWANCE_TIMEOUTS : USUAL_BACKOFF_TIMEOUTS;
+    const backoffMs = failedTerms > 0 ? Math.min(2 ** (failedTerms - 1), maxTimeouts) * this.#electionMs : 0;
     this.#startedAt = now;
     this.#allowanceMs = Math.min(Math.max(2 * writeMs, backoffMs), MAX_ALLOWANCE_TIMEOUTS * this.#electionMs);
     this.#widenSpread();

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { asMillis, asNodeId } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
+import { createSeededRandom } from '../../../src/base/random.ts';
+import { ElectionTimer } from '../../../src/store/raft/election-timer.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
 const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
@@ -66,4 +68,19 @@ it.each([
 ])('soon ends a series of split votes when a message takes $latencyMs ms and a write $writeMs ms', ({ latencyMs, writeMs }) => {
   const terms = Array.from({ length: 1_000 }, (_, seed) => termsUntilElection(seed, latencyMs, writeMs));
   expect(terms.filter((term) => term > 5).length).toBeLessThanOrEqual(2);
+});
+
+it('waits long after many failed terms only if a vote has come too late', () => {
+  const now = asMillis(0);
+  const timer = new ElectionTimer(createSeededRandom(1), now, 500, 50);
+  const timeoutAfterFailedTerms = (): number => {
+    for (let term = 0; term < 20; term += 1) timer.onTermBegun();
+    timer.restart(now);
+    timer.allowForDisks(now, 1);
+    return timer.timeoutMs;
+  };
+  timer.onLateVote();
+  expect(timeoutAfterFailedTerms()).toBeGreaterThan(8_000);
+  timer.onLeaderKnown();
+  expect(timeoutAfterFailedTerms()).toBeLessThanOrEqual(4_500);
 });
