@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 // Runs the program on a Node that is new enough: this one, or the one npm installed beside it.
-const REQUIRED = [22, 12];
-
-if (process.platform === 'win32')
-  fail('raftkv-tui needs the files, signals and terminals of Linux, macOS or a BSD. On Windows run it in WSL: wsl --install');
+// On Windows, Node marks pasted text only since 22.17 and 24.2. Without those marks, the console would take it for keys.
+const IS_WINDOWS = process.platform === 'win32';
+const REQUIRED = IS_WINDOWS ? 'Node 24.2 or newer on Windows, or Node 22 from 22.17 on' : 'Node 22.12 or newer';
 
 if (isNewEnough(process.versions.node)) {
   // React's development build is twice as slow and must be ruled out before React is loaded.
@@ -45,7 +44,7 @@ async function runOnLocalNode() {
     let next = `Install one with: npm --prefix '${root}' install --no-save node@24`;
     if (isInProject) next = `Install one with: npm --prefix '${project}' install node@24`;
     else if (isInstalled) next = `Upgrade Node, or run each command with: npx --package node@24 -- node '${file}'`;
-    fail(`raftkv-tui needs Node ${REQUIRED.join('.')} or newer; this is ${process.versions.node}. ${next}`);
+    fail(`raftkv-tui needs ${REQUIRED}; this is ${process.versions.node}. ${next}`);
   }
   const { spawn } = await import('node:child_process');
   // Arguments that are no UTF-8 are told by the bytes that only this process was given.
@@ -57,13 +56,16 @@ async function runOnLocalNode() {
 
 function isNewEnough(version) {
   const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major > REQUIRED[0] || (major === REQUIRED[0] && minor >= REQUIRED[1]);
+  if (IS_WINDOWS) return major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 17);
+  return major > 22 || (major === 22 && minor >= 12);
 }
 
 /** The program file of the `node` package in the nearest node_modules that has one; null when that is missing or too old itself. */
 function newerNode(require) {
   try {
-    return isNewEnough(require('node/package.json').version) ? require.resolve('node/bin/node') : null;
+    // On Windows, bin/node is only a placeholder beside bin/node.exe.
+    const { bin, version } = require('node/package.json');
+    return isNewEnough(version) ? require.resolve(`node/${bin?.node ?? 'bin/node'}`) : null;
   } catch {
     return null;
   }

@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { AS_WINDOWS } from './support/as-windows.ts';
 
 const ROOT = join(import.meta.dirname, '..');
-const AS_WINDOWS = "data:text/javascript,Object.defineProperty(process, 'platform', { value: 'win32' })";
 
 let clone = '';
 beforeAll(() => {
@@ -33,9 +33,34 @@ describe('on Windows', () => {
     expect(runScript('prepare')).toMatchObject({ status: 1, stderr: expect.stringContaining('cannot start npm') });
   });
 
-  it('npm test advises WSL', () => {
-    const run = runScript('pretest', {}, ['--import', AS_WINDOWS]);
-    expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining('wsl --install') });
+  it('npm test builds, runs the tour, and says that the rest needs WSL', () => {
+    mkdirSync(join(clone, 'test/tour'), { recursive: true });
+    writeFileSync(join(clone, 'test/tour/tour.ts'), 'console.log("tour"); process.exit(3);');
+    const run = runScript('test', { npm_execpath: join(clone, 'npm-cli.js') }, ['--import', AS_WINDOWS]);
+    expect(run).toMatchObject({ status: 3, stdout: expect.stringMatching(/need WSL.*\nnpm run build -- --noCheck\ntour\n$/) });
+  });
+
+  it('the program refuses a Node that does not mark pasted text', () => {
+    const isRefused = (version: string): boolean => {
+      const preload = `${AS_WINDOWS}; Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
+      return spawnSync(process.execPath, ['--import', preload, 'bin/raftkv-tui.js'], { cwd: clone, env: {} }).stderr.includes(
+        'needs Node',
+      );
+    };
+    expect(['22.16.0', '22.17.0', '23.11.0', '24.1.0', '24.2.0', '25.0.0'].filter(isRefused)).toEqual([
+      '22.16.0',
+      '23.11.0',
+      '24.1.0',
+    ]);
+  });
+});
+
+it('npm test lints, builds, and passes its arguments and the exit code on', () => {
+  writeFileSync(join(clone, 'vitest'), '#!/bin/sh\necho "vitest $* $TEST_BUNDLES"; exit 3', { mode: 0o755 });
+  const env = { PATH: clone, npm_execpath: join(clone, 'npm-cli.js') };
+  expect(spawnSync(process.execPath, ['build/test.mjs', 'test/base'], { cwd: clone, env, encoding: 'utf8' })).toMatchObject({
+    status: 3,
+    stdout: 'npm run lint\nnpm run build -- --noCheck\nvitest run test/base 1\n',
   });
 });
 

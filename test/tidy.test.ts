@@ -71,7 +71,7 @@ const OUTSIDE_THE_SIMULATOR = new RegExp(
     'net/etcd-api/(?:port|grpc-call|grpc-session|refused-clients)\\.ts',
     'node/(?:process/real-|check/|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/process/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',
-    'node/(?:main|config/load-config|config/secret-file|log/node-log|process/(?:ready-descriptor|deleted-cluster)|report/lazy-metrics)\\.ts',
+    'node/(?:main|config/load-config|config/secret-file|log/node-log|process/(?:ready-descriptor|request-files|deleted-cluster)|report/lazy-metrics)\\.ts',
   ].join('|'),
 );
 
@@ -193,6 +193,16 @@ describe('the source', () => {
     // Users may name standard input and output by their links in /proc.
     const asks = /\bprocess\.platform\b|['`]\/proc\b(?!\/self\/fd\/[01]')/g;
     expect(offences(({ path, code }) => (path === 'base/platform.ts' ? [] : (code.match(asks) ?? [])))).toEqual([]);
+  });
+
+  it('asks whether it runs on Windows only in two files', () => {
+    const asking = files.filter(({ code }) => /\bIS_WINDOWS\b|'win32'/.test(code)).map(({ path }) => path);
+    expect(asking.toSorted()).toEqual(['base/file-system.ts', 'base/platform.ts']);
+  });
+
+  it('renames files only through base/file-system.ts', () => {
+    const direct = /import \{[^}]*\brename(?:Sync)?\b[^}]*\} from 'node:fs|\bfs\.(?:promises\.)?rename/;
+    expect(files.filter(({ code }) => direct.test(code)).map(({ path }) => path)).toEqual(['base/file-system.ts']);
   });
 
   it('knows Ink and React only in the console, and no engine there', () => {

@@ -45,3 +45,17 @@ jobs:
       - run: npx vitest run test/process/install.test.ts test/process/slow-start.test.ts
         env:
           FULL_SEARCHES: '1'
+
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npm test

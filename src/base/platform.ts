@@ -1,17 +1,35 @@
 /**
- * The differences between operating systems. No other file asks which one it runs on.
- * `test/support/as-macos.mjs` runs the branches for macOS on Linux.
+ * What each operating system offers. Other files ask for these properties, and not for the name of the system.
+ * On Linux, `npm run prove:macos` and `npm run prove:windows` run the branches for those systems.
  */
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { ClusterError } from './cluster-error.ts';
 
 export const PLATFORM = process.platform;
+
+/** Only this file and file-system.ts may use it. */
+export const IS_WINDOWS = PLATFORM === 'win32';
+
+/** Whether processes can be listed, and signalled to stop, pause or resume. */
+export const HAS_SIGNALS = !IS_WINDOWS;
+
+/** Null on Windows, where advised lines are written for PowerShell. */
+export const POSIX_SHELL: string | null = IS_WINDOWS ? null : '/bin/sh';
+
+/** A console of Windows scrolls when its last cell is written, so Ink would clear the screen before each frame of full height. */
+export const UNUSED_TERMINAL_ROWS = IS_WINDOWS ? 1 : 0;
+
+/** Refuses a feature that was not ported to Windows. `feature` begins a sentence. */
+export function assertUnix(feature: string): void {
+  if (IS_WINDOWS) throw new ClusterError(`${feature} cannot be used on Windows, so run raftkv-tui in WSL for this.`);
+}
 
 /** Whether Linux's /proc describes processes. Elsewhere `ps` does, with less detail. */
 export const HAS_PROC = PLATFORM === 'linux';
 
-const WITH_FILE_LOCKS: readonly string[] = ['darwin', 'freebsd', 'openbsd', 'netbsd'];
+const WITH_FILE_LOCKS: readonly string[] = ['darwin', 'freebsd', 'openbsd', 'netbsd', 'win32'];
 
 /** How store/storage/lock.ts locks a directory; null if no safe way is known. */
 export const LOCK_KIND: 'sockets' | 'file' | null = chooseLockKind();
@@ -48,6 +66,7 @@ export function isOnReadOnlyMount(descriptor: number): boolean {
 
 /** How many files this process may have open. Node has raised the soft limit to the hard one at its start. */
 export function openFileLimit(): number {
+  if (IS_WINDOWS) return Number.POSITIVE_INFINITY;
   // The diagnostic report has the limit on every system, but takes milliseconds.
   const report = () =>
     process.report.getReport() as { readonly userLimits?: { readonly open_files?: { readonly soft: unknown } } };
@@ -59,11 +78,18 @@ export function openFileLimit(): number {
 /** The folder in which applications keep the user's data. */
 export function userDataDir(): string {
   if (PLATFORM === 'darwin') return join(homedir(), 'Library', 'Application Support');
+  if (IS_WINDOWS) return process.env['LOCALAPPDATA'] || join(homedir(), 'AppData', 'Local');
   // The XDG base directory specification ignores a relative path.
   const { XDG_DATA_HOME } = process.env;
   return XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
 }
 
+/** The user's language, such as `zh_CN.UTF-8` or `zh-CN`; empty if it is not known. */
+export function userLocale(env: Readonly<NodeJS.ProcessEnv>): string {
+  return env['LC_ALL'] || env['LC_MESSAGES'] || env['LANG'] || (IS_WINDOWS ? Intl.DateTimeFormat().resolvedOptions().locale : '');
+}
+
+/** Node writes Unicode to a console of Windows, whatever its code page is. */
 export function isUtf8Locale(env: NodeJS.ProcessEnv): boolean {
-  return /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
+  return IS_WINDOWS || /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }

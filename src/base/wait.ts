@@ -34,6 +34,11 @@ export function pause(ms: number, signal?: AbortSignal, clock: Pick<Timers, 'aft
   });
 }
 
+/** Waits without letting any other code of this thread run. */
+export function blockThread(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
 interface PollOptions {
   /** Default: the time of this process. */
   readonly clock?: Timers;

@@ -1,12 +1,15 @@
 /** Chooses the folder for compiled code. That code runs with this user's rights, so no other user may be able to change it. */
 const { mkdirSync, realpathSync, statSync } = process.getBuiltinModule('node:fs');
-const { dirname, join } = process.getBuiltinModule('node:path');
+const { homedir } = process.getBuiltinModule('node:os');
+const { dirname, join, sep } = process.getBuiltinModule('node:path');
 
 const GROUP_OR_OTHERS = 0o077;
 const WRITABLE_BY_OTHERS = 0o022;
 /** In a folder with this bit, such as /tmp, only the owner of an entry can rename or remove it. */
 const STICKY = 0o1000;
 const ROOT_UID = 0;
+/** Windows reports neither owners nor modes, but the user's profile is private. Importing base/ here would slow every start. */
+const HAS_OWNERS = process.getuid !== undefined;
 
 /** Creates the folder `names` below `base`, and returns its real path. Null if `base` is missing or the folder is not private. */
 export function openCodeCache(base: string, names: readonly string[]): string | null {
@@ -18,7 +21,7 @@ export function openCodeCache(base: string, names: readonly string[]): string | 
       dir = realpathSync.native(join(dir, name));
     }
     // No other user can enter the folder, so the modes of its files do not matter.
-    return isProtected(dir) && (statSync(dir).mode & GROUP_OR_OTHERS) === 0 ? dir : null;
+    return isProtected(dir) && (!HAS_OWNERS || (statSync(dir).mode & GROUP_OR_OTHERS) === 0) ? dir : null;
   } catch {
     // Without a cache, the program only starts more slowly.
     return null;
@@ -27,6 +30,7 @@ export function openCodeCache(base: string, names: readonly string[]): string | 
 
 /** Whether only this user and root can replace entries of `dir` and of the folders above it. */
 function isProtected(dir: string): boolean {
+  if (!HAS_OWNERS) return join(dir, sep).startsWith(join(realpathSync.native(homedir()), sep));
   const { mode, uid } = statSync(dir);
   const hasTrustedOwner = uid === process.getuid?.() || uid === ROOT_UID;
   const isClosed = (mode & WRITABLE_BY_OTHERS) === 0 || (mode & STICKY) !== 0;

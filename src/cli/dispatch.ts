@@ -1,7 +1,7 @@
 /** Runs a parsed command line on the cluster that its flags select. */
 
 import { escapeForTerminal } from '../base/safe.ts';
-import { quoteForPosixShell } from '../base/text/quote.ts';
+import { quoteForUserShell } from '../base/text/quote.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { isPath } from '../ops/cluster/files/home.ts';
 import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
@@ -66,7 +66,7 @@ function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly strin
   return given.flatMap(({ key, text }) =>
     flags
       .filter((each) => each.key === key)
-      .map(({ kind, name }) => `--${name}${kind === null ? '' : `=${quoteForPosixShell(printableValueOf({ key, text }))}`}`),
+      .map(({ kind, name }) => `--${name}${kind === null ? '' : `=${quoteForUserShell(printableValueOf({ key, text }))}`}`),
   );
 }
 

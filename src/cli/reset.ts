@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { POSIX_SHELL } from '../base/platform.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
 /** Leaves the alternate screen, shows the cursor, and ends colours, mouse reports and bracketed paste. */
@@ -6,6 +7,6 @@ const RESTORE = '\x1b[?1049l\x1b[?25h\x1b[0m\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1
 
 export async function runResetTerminalCommand({ io }: CliCommandInvocation): Promise<number> {
   if (io.out.isTTY === true) io.out.write(RESTORE);
-  if (io.input.isTTY === true) spawnSync('stty', ['sane'], { stdio: 'inherit' });
+  if (io.input.isTTY === true && POSIX_SHELL !== null) spawnSync('stty', ['sane'], { stdio: 'inherit' });
   return 0;
 }

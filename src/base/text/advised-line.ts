@@ -1,6 +1,6 @@
 /** Writes a command that a message advises, so that it can be typed as it is printed. */
 
-import { quoteForPosixShell, quoteWordIfNeeded } from './quote.ts';
+import { quoteForUserShell, quoteWordIfNeeded } from './quote.ts';
 
 /** Flags by their names without dashes. A list repeats its flag, and false or no value leaves it out. */
 export type TypedFlags = Readonly<Record<string, readonly string[] | string | number | boolean | null | undefined>>;
@@ -18,7 +18,7 @@ export function formatLine(
   args: readonly string[] = [],
   flags: TypedFlags = {},
 ): string {
-  const quote = place === 'argv' ? quoteForPosixShell : quoteWordIfNeeded;
+  const quote = place === 'argv' ? quoteForUserShell : quoteWordIfNeeded;
   // At a prompt, quotes keep a word from being read as a flag. A Unix shell removes them.
   const looksLikeFlag = (word: string): boolean => place === 'argv' && /^-./s.test(word);
   const options = Object.entries(flags).flatMap(([name, values]) =>
@@ -31,5 +31,5 @@ export function formatLine(
   if (args.some(looksLikeFlag) && !words.includes('--')) words.push('--');
   words.push(...args.map(quote));
   words.splice(words.includes('--') ? words.indexOf('--') : words.length, 0, ...options);
-  return (place === 'argv' ? ['raftkv-tui', ...words] : words).join(' ');
+  return (place === 'argv' ? ['raftkv-tui', ...words.map((word) => (word === '--' ? quote(word) : word))] : words).join(' ');
 }

@@ -1,4 +1,5 @@
 import { textToBytes } from '../byte-text.ts';
+import { POSIX_SHELL } from '../platform.ts';
 import { escapeForTerminal } from '../safe.ts';
 
 /** Formats a text in double quotes with everything unsafe escaped, so that the shell's parser reads it back unchanged. */
@@ -25,3 +26,16 @@ export function quoteForPosixShell(text: string): string {
     [...textToBytes(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
   return `$'${[...text].map((each) => (/['\\!]/.test(each) || escapeForTerminal(each) !== each ? escapeBytes(each) : each)).join('')}'`;
 }
+
+/** Formats text as one word for PowerShell, which also reads typographic quotes as quotes. */
+export function quoteForPowerShell(text: string): string {
+  // npm's launcher for PowerShell is a script, which would take `--` for itself and split a word such as `-a.b`.
+  if (/^(?:--?\w[\w-]*|[\w./\\][\w./\\:@%+-]*)$/.test(text)) return text;
+  if (escapeForTerminal(text) === text) return `'${text.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
+  const escapeCharacter = (each: string): string =>
+    escapeForTerminal(each) === each ? each.replace(/["$`\u201c-\u201e]/, '`$&') : `\`u{${each.codePointAt(0)?.toString(16)}}`;
+  return `"${[...text].map(escapeCharacter).join('')}"`;
+}
+
+/** Formats text as one word to copy into the shell of this machine. */
+export const quoteForUserShell: (text: string) => string = POSIX_SHELL === null ? quoteForPowerShell : quoteForPosixShell;

@@ -1,4 +1,6 @@
 /** `explore -- COMMAND`: runs a program once to record its requests, and then again with faults at them. */
+
+import { assertUnix } from '../../base/platform.ts';
 import { textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type Fault, type FaultKind, FIRST_RELEASE, kindsOf, parseFaults } from '../../lab/explore/faults.ts';
@@ -17,6 +19,7 @@ const EXIT_CODES = { passed: 0, incomplete: 1, unusable: 1, failed: 5, interrupt
 type Invocation = CliCommandInvocation<'explore'>;
 
 export async function runExploreCommand({ args, flags, globals, io }: Invocation): Promise<number> {
+  assertUnix('The command explore');
   const [kinds, replay] = [parseKinds(flags), parseReplay(flags)];
   const interrupt = installInterruptHandler();
   const status = new StatusLine(io.err, globals.quiet || globals.json);

@@ -4,13 +4,14 @@ import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { devNull, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
+import { removeFolder } from '../../base/file-system.ts';
+import { HAS_SIGNALS, POSIX_SHELL } from '../../base/platform.ts';
 import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
 import { listClusters, stopAllNodes } from '../../ops/cluster/launch/lifecycle.ts';
 import { commandLineOf, listProcesses, trySignal } from '../../ops/cluster/processes/process-table.ts';
 import { programFile, spawnDetachedProgram } from '../../ops/cluster/processes/program.ts';
 
 const PREFIX = 'raftkv-test-';
-const SHELL = '/bin/sh';
 /** Waits in place of the guard, and becomes the guard unless it is released. A shell starts in a fraction of Node's time. */
 const WAIT_FOR_RELEASE = `trap '' INT TERM HUP; read -r word; [ "$word" = ${GUARD_RELEASE} ] || exec "$@"`;
 
@@ -24,9 +25,10 @@ export async function createTestHome(): Promise<TestHome> {
   const path = await mkdtemp(join(await realpath(tmpdir()), PREFIX));
   const options = { logFile: devNull, piped: true };
   // Some container images have no shell.
-  const { input } = existsSync(SHELL)
-    ? await spawnDetachedProgram(SHELL, ['-c', WAIT_FOR_RELEASE, 'sh', process.execPath, guardFile, path], options)
-    : await spawnDetachedProgram(process.execPath, [guardFile, path], options);
+  const { input } =
+    POSIX_SHELL !== null && existsSync(POSIX_SHELL)
+      ? await spawnDetachedProgram(POSIX_SHELL, ['-c', WAIT_FOR_RELEASE, 'sh', process.execPath, guardFile, path], options)
+      : await spawnDetachedProgram(process.execPath, [guardFile, path], options);
   // An error only means that the guard has ended.
   input?.on('error', () => {});
   return {
@@ -52,6 +54,8 @@ function findGuardFile(): string {
 export async function removeTestHome(path: string): Promise<void> {
   if (!basename(path).startsWith(PREFIX)) throw new TypeError(`${path} is not the home of a test`);
   await Promise.allSettled((await listClusters(path)).map(({ dir }) => stopAllNodes(dir)));
+  // Processes that cannot be listed end by themselves once their files are gone.
+  if (!HAS_SIGNALS) return removeFolder(path);
   // No pid file names a node that was just spawned, or the guard of a timed fault.
   const own = [' node --config', 'etcd --config-file', ' guard --dir', ' etcd-proxy --dir'].map(
     (words) => `${words} ${path}${sep}`,

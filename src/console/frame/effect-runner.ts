@@ -3,7 +3,7 @@
 import { assertUnreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { ClusterAction, ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -193,7 +193,7 @@ export class EffectRunner {
 
   async #save(file: string | null): Promise<void> {
     const notice = await this.#deps.saveRecording(file).then(
-      (path) => ({ text: `Saved. To open it: raftkv-tui replay ${quoteForPosixShell(path)}`, severity: 'info' as const }),
+      (path) => ({ text: `Saved. To open it: raftkv-tui replay ${quoteForUserShell(path)}`, severity: 'info' as const }),
       (error: unknown) => ({
         text: `Not saved: ${errorMessageOf(error)}`,
         severity: 'error' as const,

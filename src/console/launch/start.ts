@@ -1,8 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { USER_SHELL } from '../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
@@ -54,6 +56,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     line.end();
     interrupt.done();
   }
+  warnOfExposedTokens(started.dir, io.err);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
@@ -142,7 +145,7 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
     ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
     `  put:    ${advise('put hello world')}`,
     `  watch:  ${advise('attach')}`,
-    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   eval "$(${advise('env')})"; etcdctl put hello world`]),
+    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   ${USER_SHELL.evaluate(advise('env'))}; etcdctl put hello world`]),
     `  stop:   ${advise('stop')}`,
   ];
   if (!globals.json) {

@@ -1,6 +1,7 @@
 /** The root component. It connects the console's store to Ink's input, cursor and window size. */
 
 import { type ReactElement, useEffect, useSyncExternalStore } from 'react';
+import { UNUSED_TERMINAL_ROWS } from '../../base/platform.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { Size } from '../drawing/layout.ts';
 import type { Store } from '../frame/store.ts';
@@ -21,7 +22,8 @@ export interface MountedConsoleApp {
 }
 
 export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps): ReactElement {
-  const { columns, rows } = useWindowSize();
+  const { columns, rows: terminalRows } = useWindowSize();
+  const rows = terminalRows - UNUSED_TERMINAL_ROWS;
   const { suspendTerminal } = useApp();
   const { setCursorPosition } = useCursor();
   const screen = useSyncExternalStore(store.subscribe, store.screen);

@@ -1,5 +1,6 @@
 /** Opens the console on a cluster and closes it again. The terminal is restored even after an error. */
 
+import { UNUSED_TERMINAL_ROWS } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -109,7 +110,7 @@ class Session {
       return screen;
     };
     const start = createState(PANES, {
-      size: { columns: stdout.columns, rows: stdout.rows },
+      size: { columns: stdout.columns, rows: stdout.rows - UNUSED_TERMINAL_ROWS },
       status: driver.status(),
       capabilities: capabilitiesOf(driver),
       ownsNodes: driver.ownsNodes?.() === true,

@@ -1,7 +1,7 @@
 /** The function `explore`: checks that a test can be searched, gives its runs to the search, and reports the outcome. */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { formatDuration } from '../../base/text/duration.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ExploreOptions, ExploreResult } from './api.ts';
 import { ExploreRun, type RunFailure, type RunResult, type RunSetting, TOO_MANY_CALLS } from './explore-run.ts';
@@ -188,7 +188,7 @@ export class TestSearch {
     if (this.#options.file === false) return { file: null, lines: [] };
     try {
       const file = saveRun(formatSavedRun(result, verdict), this.#options.file);
-      return { file, lines: [`Watch it:              npx raftkv-tui debug ${quoteForPosixShell(file)}`] };
+      return { file, lines: [`Watch it:              npx raftkv-tui debug ${quoteForUserShell(file)}`] };
     } catch (error) {
       return { file: null, lines: [`The run could not be saved: ${errorMessageOf(error)}`] };
     }

@@ -1,5 +1,6 @@
 /** Texts in English and Chinese for lessons. The type of such a text requires both languages. */
 
+import { userLocale } from '../../base/platform.ts';
 import { LESSON_LANGUAGES } from '../../ops/commands/command.ts';
 import { FAILURE_LINES } from '../scenario/outcome.ts';
 
@@ -30,8 +31,7 @@ export function detectUserLanguage(
 ): LessonLanguage {
   const known = LESSON_LANGUAGES.find((each) => each === requested);
   if (known !== undefined) return known;
-  const locale = env['LC_ALL'] || env['LC_MESSAGES'] || env['LANG'] || '';
-  return /^zh/i.test(locale) ? 'zh' : 'en';
+  return /^zh/i.test(userLocale(env)) ? 'zh' : 'en';
 }
 
 const ANSWERS: Readonly<Record<string, string>> = {

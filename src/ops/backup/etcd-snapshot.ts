@@ -3,7 +3,7 @@
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { SnapshotPart } from '../cluster/driver.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -15,7 +15,7 @@ import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../tr
 export async function runSnapshotCommand(invocation: CliCommandInvocation<'snapshot'>): Promise<number> {
   const { io, globals, args } = invocation;
   const [action, path = '-'] = args;
-  const file = quoteForPosixShell(path);
+  const file = quoteForUserShell(path);
   if (action !== 'save')
     throw new UsageError(`unknown action "${action}" for snapshot`, {
       next:

@@ -1,6 +1,7 @@
 /** `restore FILE`: creates a new cluster with the keys of a backup. */
 
 import { existsSync } from 'node:fs';
+import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
@@ -55,6 +56,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     { ...which, ...restored.settings, count, replaces: globals.yes },
     restored.seed,
   );
+  warnOfExposedTokens(dir, io.err);
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,

@@ -1,7 +1,7 @@
 /** Commands that control the full-screen console itself, such as its recording, its theme and its write access. */
 
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
   type CommandArgs,
@@ -37,7 +37,7 @@ const record = defineCommand({
           ? error
           : new Error(`cannot write ${file ?? 'the recording'}: ${describeWriteError(error)}`);
       });
-    return { lines: [`saved ${path}; raftkv-tui replay ${quoteForPosixShell(path)} opens it`], json: { saved: path }, exit: 0 };
+    return { lines: [`saved ${path}; raftkv-tui replay ${quoteForUserShell(path)} opens it`], json: { saved: path }, exit: 0 };
   },
 });
 

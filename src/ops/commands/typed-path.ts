@@ -1,9 +1,11 @@
 /** Paths that a user types in the console or the shell, where no system shell has expanded them. */
 
 import { homedir } from 'node:os';
+import { sep } from 'node:path';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 
-export const expandHome = (path: string): string => path.replace(/^~(?=\/|$)/, () => homedir());
+export const expandHome = (path: string): string =>
+  ['~', '~/', `~${sep}`].includes(path.slice(0, 2)) ? homedir() + path.slice(1) : path;
 
 const WRITE_PROBLEMS: Readonly<Record<string, string>> = {
   ENOENT: 'its folder does not exist',

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
+import { assertUnix } from '../../base/platform.ts';
 import { type FaultAction, isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
 import type { ClusterActionResult, RepairAction } from '../cluster/driver.ts';
@@ -43,6 +44,7 @@ const POLL_MS = 50;
 const STATUS_MS = 500;
 
 export function assertEtcdInstalled(): void {
+  assertUnix('The etcd engine');
   const found = spawnSync('etcd', ['--version'], { stdio: 'ignore' });
   if (found.status === 0) return;
   throw new ClusterError(

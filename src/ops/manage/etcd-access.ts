@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../base/cluster-error.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { USER_SHELL } from '../../base/text/user-shell.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { etcdEnvironment, findEtcdAccess, issueEtcdCertificate } from '../cluster/etcd-access.ts';
 import { createPrivateFile } from '../cluster/files/private-files.ts';
@@ -17,8 +17,8 @@ const LOGIN_VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'ETCDC
 export async function runEnv({ io, globals }: CliCommandInvocation<'env'>): Promise<number> {
   const variables = await etcdEnvironment(await findEtcdAccess(clusterSelectionFromOptions(globals)));
   const lines = [
-    `unset ${LOGIN_VARIABLES.filter((name) => !(name in variables)).join(' ')};`,
-    ...Object.entries(variables).map(([name, value]) => `export ${name}=${quoteForPosixShell(value)};`),
+    USER_SHELL.unsetVariables(LOGIN_VARIABLES.filter((name) => !(name in variables))),
+    ...Object.entries(variables).map(([name, value]) => USER_SHELL.setVariable(name, value)),
   ];
   await printLinesOrJson(io, globals, lines, variables);
   return 0;
@@ -47,11 +47,16 @@ export async function runCertificate({
   await createPrivateFile(files.keyFile, key);
   await createPrivateFile(files.certFile, certificate);
   const role = flags.admin ? 'admin' : 'client';
-  const [cacert, cert, keyFile] = Object.values(files).map(quoteForPosixShell);
+  const variables = {
+    ETCDCTL_ENDPOINTS: endpoints.join(','),
+    ETCDCTL_CACERT: files.caFile,
+    ETCDCTL_CERT: files.certFile,
+    ETCDCTL_KEY: files.keyFile,
+  };
   const lines = [
     `wrote a certificate for ${name}, with the role ${role}, to ${out}`,
     // etcdctl refuses a flag whose variable is set, as after `env`.
-    `  ETCDCTL_ENDPOINTS=${quoteForPosixShell(endpoints.join(','))} ETCDCTL_CACERT=${cacert} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${keyFile} etcdctl endpoint health`,
+    `  ${USER_SHELL.runWith(variables, 'etcdctl endpoint health')}`,
   ];
   await printLinesOrJson(io, globals, lines, { name, role, endpoints, ...files });
   return 0;

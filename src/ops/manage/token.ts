@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { asNodeId } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
@@ -105,6 +106,7 @@ async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: s
   const notes = [...(await deliverNewToken(cluster, token)), ...warnOfRules(cluster, rules)];
   const summary = `added the ${role} token "${name}", which may ${isLimited ? describeRules(rules) : 'read and write all keys'}`;
   const json = { name, role, rules: isLimited ? rules : null, ...(out === null ? { token } : { file: out }), notes };
+  if (out !== null) warnOfExposedTokens(out, io.err);
   // Standard output has only the token, so that a script can capture it.
   if (out === null && !globals.json && !globals.quiet) io.err.write(`${[summary, ...notes].map(escapeForTerminal).join('\n')}\n`);
   await printLinesOrJson(io, globals, out === null ? [token] : [summary, `wrote it to ${out}`, ...notes], json);

@@ -1,6 +1,9 @@
 /** Suspends this program on Ctrl-Z. The terminal does not do that while the program reads keys in raw mode. */
+import { HAS_SIGNALS } from '../../base/platform.ts';
 
-export const NO_PARENT_SHELL_MESSAGE = 'Cannot suspend: there is no parent shell to return to.';
+export const NO_PARENT_SHELL_MESSAGE = HAS_SIGNALS
+  ? 'Cannot suspend: there is no parent shell to return to.'
+  : 'Cannot suspend: Windows has no job control.';
 
 /** Milliseconds to wait for a stop on Ctrl-Z. If the process still runs after twice this time, the stop signal had no effect. */
 const STOP_MS = 50;
@@ -13,6 +16,7 @@ const STOP_MS = 50;
  * `ssh -t`. The system then ignores the signal.
  */
 export async function suspendProcessGroup(): Promise<boolean> {
+  if (!HAS_SIGNALS) return false;
   return new Promise((resolve) => {
     const onContinue = (): void => {
       clearTimeout(timer);

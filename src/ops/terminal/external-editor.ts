@@ -1,11 +1,13 @@
-/** Edits a text in `$VISUAL`, `$EDITOR` or vi, in that order. The caller releases the terminal meanwhile. */
+/** Edits a text in `$VISUAL`, `$EDITOR` or vi (Notepad on Windows), in that order. The caller releases the terminal meanwhile. */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
+import { removeFolder } from '../../base/file-system.ts';
+import { POSIX_SHELL } from '../../base/platform.ts';
 import type { EditorOutcome } from '../commands/keys/value-edit.ts';
 
 const NOT_FOUND = 127;
@@ -14,7 +16,7 @@ const AT_ONCE_MS = 1_500;
 
 /** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
 export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): Promise<EditorOutcome> {
-  const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
+  const editor = env['VISUAL'] || env['EDITOR'] || (POSIX_SHELL === null ? 'notepad' : 'vi');
   // Ctrl-C in the editor reaches the whole process group.
   const ignore = (): void => {};
   process.on('SIGINT', ignore).on('SIGQUIT', ignore);
@@ -25,7 +27,11 @@ export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv,
     await writeFile(file, text, { mode: 0o600 });
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
     const startedAt = performance.now();
-    const child = spawn('/bin/sh', ['-c', `${editor} "$@"`, 'sh', file], { stdio: 'inherit', env, signal });
+    const options = { stdio: 'inherit', env, signal } as const;
+    const child =
+      POSIX_SHELL === null
+        ? spawn(`${editor} "${file}"`, { ...options, shell: true })
+        : spawn(POSIX_SHELL, ['-c', `${editor} "$@"`, 'sh', file], options);
     const [code, killedBy] = await once(child, 'exit');
     if (code === NOT_FOUND) return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
     if (code !== 0) return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
@@ -38,6 +44,6 @@ export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv,
     return { problem: `The value cannot be edited: ${errorMessageOf(error)}.` };
   } finally {
     process.off('SIGINT', ignore).off('SIGQUIT', ignore);
-    if (dir !== null) await rm(dir, { recursive: true, force: true }).catch(ignore);
+    if (dir !== null) await removeFolder(dir).catch(ignore);
   }
 }

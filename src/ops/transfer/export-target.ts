@@ -1,10 +1,10 @@
 /** Writes an export: to a file that appears only when it is complete, or directly to a pipe, a device or standard output. */
 import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { rename } from '../../base/file-system.ts';
+import { removeFile, rename } from '../../base/file-system.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
@@ -63,15 +63,19 @@ function resolveLinks(path: string): string {
 
 async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget> {
   const draft = `${path}.${process.pid}.tmp`;
-  // The export file is opened in append mode: after it is truncated, writing continues at its new end.
-  const file = await open(draft, 'ax', 0o600);
+  const create = (): Promise<FileHandle> => open(draft, 'ax', 0o600);
+  let file = await create();
   const discard = async (): Promise<void> => {
     await file.close().catch(() => {});
-    await rm(draft, { force: true });
+    await removeFile(draft);
   };
   return {
     write: (data) => file.appendFile(data),
-    restart: () => file.truncate(0),
+    // Windows cannot truncate a file that is open for appending.
+    restart: async () => {
+      await discard();
+      file = await create();
+    },
     finish: async () => {
       if (old !== null) await keepAccess(file, old);
       await file.sync();

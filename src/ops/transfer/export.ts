@@ -6,7 +6,7 @@ import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -119,7 +119,7 @@ function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
   const stem = /^(.*)\.(?:xls[xmb]?|ods|numbers)$/is.exec(path)?.[1];
   if (stem !== undefined && (wanted === null || wanted === 'spreadsheet')) {
     throw new UsageError(`export cannot write .${ending} files`, {
-      next: `for a spreadsheet: export ${quoteForPosixShell(`${stem}.csv`)} --format spreadsheet`,
+      next: `for a spreadsheet: export ${quoteForUserShell(`${stem}.csv`)} --format spreadsheet`,
     });
   }
   if (wanted !== null) return wanted;

@@ -1,7 +1,7 @@
 /** Chooses the decoder and the parser for an import file, from its beginning and the flags. */
 
 import { detectEncoding, type TextEncoding } from '../../base/text/edited-text.ts';
-import { quoteForPosixShell } from '../../base/text/quote.ts';
+import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findKeyProblem } from '../../store/kv/key-order.ts';
 import type { Dialect } from '../cluster/driver.ts';
@@ -101,7 +101,7 @@ export async function openReader(path: string, source: ImportByteSource, options
 /** Without its flags, a repeated import would write where a dry run, a prefix or another cluster was meant. */
 function fillAdvice(command: string, path: string | null, flagWords: readonly string[]): string {
   const flags = flagWords.filter((word) => !word.startsWith('--encoding=')).map((word) => ` ${word}`);
-  const file = path === null ? 'FILE' : quoteForPosixShell(path);
+  const file = path === null ? 'FILE' : quoteForUserShell(path);
   return command.replace(/FILE| FLAGS/g, (found) => (found === 'FILE' ? file : flags.join('')));
 }
 

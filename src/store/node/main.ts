@@ -1,6 +1,8 @@
+import { dirname } from 'node:path';
 import { InvariantViolation } from '../../base/assert.ts';
 import { realClock } from '../../base/clock.ts';
 import { toError } from '../../base/cluster-error.ts';
+import { HAS_SIGNALS } from '../../base/platform.ts';
 import type { NodeCheck, StartProblem } from '../replica/status.ts';
 import { listPorts, resolveNames } from './check/address.ts';
 import { reportFailedStart } from './check/failed-start.ts';
@@ -13,6 +15,7 @@ import { createNodeLogger, ignoreStreamErrors } from './log/node-log.ts';
 import type { NodeStartConfirmations, NodeStartOptions } from './node-context.ts';
 import { CLUSTER_FILE_ENV_VARIABLE, watchForDeletedCluster } from './process/deleted-cluster.ts';
 import { createReadyNotifier, NODE_READY_FD_ENV_VARIABLE } from './process/ready-descriptor.ts';
+import { obeyRequestFiles } from './process/request-files.ts';
 import { notifySystemd } from './process/systemd.ts';
 import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
 
@@ -56,6 +59,7 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
   process.on('SIGCONT', () => node?.readFaultPlan());
   // A node that is still reading its store has read the old tokens, so the reload waits for it.
   process.on('SIGHUP', () => void credentials.promise.then((watch) => watch.reload()));
+  if (!HAS_SIGNALS) obeyRequestFiles(dirname(configFile), realClock);
   const clusterFile = process.env[CLUSTER_FILE_ENV_VARIABLE];
   if (clusterFile !== undefined)
     watchForDeletedCluster(clusterFile, realClock, () => fatal(new Error('the folder of the cluster was deleted')));

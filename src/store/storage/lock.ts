@@ -4,12 +4,13 @@
  * - Linux: a listening socket in the directory (folder-lock.ts), and another one in the abstract namespace, named after the
  *   directory's device and inode. Some older releases use only the second, which is visible only within one network namespace.
  * - macOS and the BSDs: a file opened with O_EXLOCK, which contains the holder's process id.
+ * - Windows: a file opened without sharing. No other process can read it, so a second file has the process id.
  */
 
 import { createHash } from 'node:crypto';
-import { closeSync, constants, ftruncateSync, readFileSync, statSync, writeSync } from 'node:fs';
+import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { openLockedFile } from '../../base/file-system.ts';
+import { lockHolderFile, openLockedFile } from '../../base/file-system.ts';
 import { lazyValue } from '../../base/once.ts';
 import { LOCK_KIND, PLATFORM } from '../../base/platform.ts';
 import { acquireSocketLock, findSocketLockHolder } from './folder-lock.ts';
@@ -118,7 +119,7 @@ function openLocked(dir: string, purpose: string, flags: number): number {
 function lockFile(dir: string, purpose: string): DirectoryLock {
   const descriptor = openLocked(dir, purpose, constants.O_RDWR | constants.O_CREAT);
   try {
-    ftruncateSync(descriptor, writeSync(descriptor, `${process.pid}\n`));
+    writeHolderPid(lockFilePath(dir, purpose));
   } catch (error) {
     closeSync(descriptor);
     throw error;
@@ -143,9 +144,19 @@ function isAlive(pid: number): boolean {
   }
 }
 
+/** The file is overwritten in place, which also works on a full disk. */
+function writeHolderPid(path: string): void {
+  const descriptor = openSync(lockHolderFile(path), constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+  try {
+    ftruncateSync(descriptor, writeSync(descriptor, `${process.pid}\n`));
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 function readHolderPid(path: string): number | null {
   try {
-    const text = readFileSync(path, 'latin1');
+    const text = readFileSync(lockHolderFile(path), 'latin1');
     return /^\d{1,10}\n$/.test(text) ? Number(text) : null;
   } catch {
     return null;

@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { assertUnix } from '../../../base/platform.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -17,6 +18,7 @@ const DEFAULT_STEPS = 3;
 const EXIT = { held: 0, violated: 5, interrupted: 130 } as const;
 
 export async function runOperatorCommand({ io, globals, flags }: CliCommandInvocation<'torture'>): Promise<number> {
+  assertUnix('The operator mode');
   if (flags.console || flags.faults !== null || flags.rate !== null)
     throw new UsageError('--operator takes no --console, --faults or --rate', { next: 'choose with --procedures and --steps' });
   const selected = flags.procedures?.split(',').map(parseProcedure);

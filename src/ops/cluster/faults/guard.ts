@@ -5,7 +5,7 @@
  * The process only waits; other modules are loaded when there is something to clean up.
  */
 
-import { watch } from 'node:fs';
+import { watchFileIn } from '../../../base/file-system.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { GUARD_KEEP_NODES, GUARD_RELEASE } from './guard-messages.ts';
 
@@ -57,13 +57,10 @@ function timeOrChange(dir: string, at: number, isActive: () => Promise<boolean>)
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer);
-      watcher.close();
+      stopWatching();
       resolve();
     };
     const timer = setTimeout(end, clamp(at - Date.now(), 0, LONGEST_TIMER_MS));
-    const watcher = watch(dir, (_event, name) => {
-      if (name === 'faults.json' || name === null) void isActive().then((active) => active || end());
-    });
-    watcher.on('error', end);
+    const stopWatching = watchFileIn(dir, 'faults.json', () => void isActive().then((active) => active || end()), end);
   });
 }

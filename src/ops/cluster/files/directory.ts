@@ -2,9 +2,18 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { fsyncDir, fsyncFile, removeFolder, rename } from '../../../base/file-system.ts';
+import {
+  CAN_MOVE_OPEN_FOLDERS,
+  fsyncDir,
+  fsyncFile,
+  isBusyError,
+  isDeviceName,
+  removeFolder,
+  rename,
+} from '../../../base/file-system.ts';
 import { LIMITED_TOKEN_FILE, MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
@@ -29,7 +38,8 @@ export const clusterFilePaths = {
   token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
   faults: (dir: string) => join(dir, 'faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
-  guardLog: (dir: string) => join(dir, 'guard.log'),
+  /** The guard of an attached console keeps this file open, which must not keep `rm` from removing the cluster. */
+  guardLog: (dir: string) => (CAN_MOVE_OPEN_FOLDERS ? join(dir, 'guard.log') : join(tmpdir(), 'raftkv-guard.log')),
   proxy: (dir: string) => join(dir, 'proxy.json'),
   proxyLog: (dir: string) => join(dir, 'proxy.log'),
   node: (dir: string, id: string) => join(dir, id),
@@ -44,6 +54,8 @@ export const clusterFilePaths = {
 
 /** Atomic; throws if the name is taken. The folder survives a power failure only after `fsyncClusterDir`. */
 export async function createClusterDir(home: string, config: ClusterConfig): Promise<string> {
+  if (isDeviceName(config.name))
+    throw new ClusterError(`Windows reserves the name '${config.name}' for a device. Choose another one.`);
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, config.name);
   const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
@@ -215,7 +227,10 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
 /** Deletes a cluster's folder. It is renamed first, so that no command finds it half deleted. */
 export async function deleteClusterDir(dir: string): Promise<void> {
   const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
-  await rename(dir, trash);
+  await rename(dir, trash).catch((cause: unknown) => {
+    if (!isBusyError(cause)) throw cause;
+    throw new ClusterError(`${dir} could not be deleted. Close any program or terminal that uses it, and try again.`, { cause });
+  });
   await removeFolder(trash);
 }
 

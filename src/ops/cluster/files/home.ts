@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { userDataDir } from '../../../base/platform.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { quoteForUserShell } from '../../../base/text/quote.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
@@ -26,7 +26,7 @@ export const isPath = (text: string): boolean => /[/\\.~]/.test(text);
 /** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
 export function folderHint(name: string): string {
   if (name === '' || isPath(name) || !existsSync(`./${name}/`)) return '';
-  return ` Write --cluster ${quoteForPosixShell(`./${name}`)} to use the folder of that name.`;
+  return ` Write --cluster ${quoteForUserShell(`./${name}`)} to use the folder of that name.`;
 }
 
 export function clusterDirPath(home: string, name: string): string {

@@ -10,6 +10,7 @@ import { isIP } from 'node:net';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { fsyncDir, rename } from '../../../base/file-system.ts';
+import { assertUnix } from '../../../base/platform.ts';
 import { NodeConfig } from '../../../store/node/config/config.ts';
 import { describeNodeConfigErrors } from '../../../store/node/config/config-errors.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
@@ -67,6 +68,7 @@ interface ClusterSecrets {
 
 /** Creates the operator's folder atomically, without overwriting anything. Rejects with a ClusterError. */
 export async function createMachineFolders(options: MachineFoldersOptions): Promise<MachineFolders> {
+  assertUnix('Deployments');
   const dir = resolve(options.out);
   const access: ConnectionConfig = {
     clusterName: options.clusterName ?? basename(dir),

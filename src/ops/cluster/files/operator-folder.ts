@@ -12,6 +12,7 @@ import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { assertUnix } from '../../../base/platform.ts';
 import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import type { SettingsRecord } from '../settings.ts';
 import type { AccessTokenRole } from './directory.ts';
@@ -52,6 +53,7 @@ export const operatorFolderPaths = {
 } as const;
 
 export async function readConnectionConfig(dir: string): Promise<ConnectionConfig> {
+  assertUnix('Deployments');
   const path = operatorFolderPaths.access(resolve(dir));
   const text = await readOperatorFile(path);
   return parseJsonFileOrThrow(ConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');

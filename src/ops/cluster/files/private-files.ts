@@ -5,11 +5,11 @@
  * already.
  */
 import { randomBytes } from 'node:crypto';
-import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, readFileSync, type Stats } from 'node:fs';
 import { lstat, mkdir, open, readdir, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { accessBitsOf, fsyncDir, rename } from '../../../base/file-system.ts';
+import { accessBitsOf, fsyncDir, openSharedFile, rename } from '../../../base/file-system.ts';
 import { editedText } from '../../../base/text/edited-text.ts';
 import { quoteForPosixShell } from '../../../base/text/quote.ts';
 
@@ -62,7 +62,7 @@ export async function readPrivateFile(path: string, maxBytes: number): Promise<s
   let file: number;
   try {
     // Without O_NONBLOCK, opening a named pipe would wait for a writer.
-    file = openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+    file = openSharedFile(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     if (systemErrorCodeOf(error) === 'ELOOP') throw new ClusterError(`${path} is a symbolic link, which is not followed.`);

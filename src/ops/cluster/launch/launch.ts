@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
@@ -160,8 +160,8 @@ async function launchNodes(
 async function refuseUnmounted(folder: string): Promise<void> {
   const names = await readdir(folder);
   if (names.includes('data') || names.includes('node.json')) return;
-  const data = quoteForPosixShell(`${folder}/data`);
-  throw new ClusterError(`${folder} is empty. Mount its disk, or start with an empty one: mkdir -m 700 ${data}`);
+  const command = USER_SHELL.makePrivateFolder(`${folder}/data`);
+  throw new ClusterError(`${folder} is empty. Mount its disk, or start with an empty one: ${command}`);
 }
 
 function launchError(error: unknown, folder: string): string {

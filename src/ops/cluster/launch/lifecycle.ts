@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { defined } from '../../../base/defined.ts';
+import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -171,9 +172,15 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
 /** Deletes a cluster with all its data. Rejects while one of its nodes runs, even if the node's pid file is missing. */
 export async function removeCluster(which: ClusterSelector): Promise<string> {
   const { dir, ids } = await findClusterFolder(which);
-  // The proxy of etcd's members may not have noticed yet that they were killed.
-  const remove = (): Promise<void> => syncProxy(dir).then(() => deleteClusterDir(dir));
-  await withClusterFolderLock(dir, () => withNodeDataLocked(dir, ids, remove));
+  await withClusterFolderLock(dir, () =>
+    withNodeDataLocked(dir, ids, async () => {
+      // The proxy of etcd's members may not have noticed yet that they were killed.
+      await syncProxy(dir);
+      if (CAN_MOVE_OPEN_FOLDERS) await deleteClusterDir(dir);
+    }),
+  );
+  // The locks are open files, so they had to be released. If another process has taken one since, the system refuses to move the folder.
+  if (!CAN_MOVE_OPEN_FOLDERS) await deleteClusterDir(dir);
   return dir;
 }
 

@@ -3,7 +3,7 @@
 /** One word as Node splits the variable: spaces separate words, except inside double quotes. */
 const WORD = String.raw`(?:"(?:\\.|[^"\\])*"|[^ "])+`;
 const LOADER_OR_WORD = new RegExp(`(?:--import|--require|-r|--(?:experimental[-_])?loader)(?:=| +)(${WORD})|${WORD}`, 'g');
-const PATH_OR_URL = /^"?(?:\/|[a-z]+:)/;
+const PATH_OR_URL = /^"?(?:\/|[a-z]+:|[A-Z]:)/;
 
 /** Drops the loaders that Node would look up from the working directory: packages and relative paths. */
 export function withoutProjectLoaders(nodeOptions: string): string {

@@ -13,8 +13,8 @@ export interface ProcessControl {
   isNode(folder: string, pid: number): Promise<boolean>;
   /** Whether the machine has run without a restart since a process with this `started` began. */
   isFromThisBoot(started: string): boolean;
-  /** Does not wait for the effect. May throw ESRCH if the process has ended. */
-  send(folder: string, pid: number, request: ProcessRequest): void;
+  /** Does not wait for the effect. May reject with ESRCH if the process has ended. */
+  send(folder: string, pid: number, request: ProcessRequest): Promise<void>;
   /** How long a process may take to pause or resume. */
   readonly pauseTimeoutMs: number;
 }

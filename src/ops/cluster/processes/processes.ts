@@ -1,8 +1,10 @@
 /** Finds, starts and signals the node processes of a local cluster. A signal is sent only if the process id still belongs to the node. */
 import { constants, existsSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { removeFile } from '../../../base/file-system.ts';
+import { HAS_SIGNALS } from '../../../base/platform.ts';
 import { poll } from '../../../base/wait.ts';
 import { RUNS_FILE } from '../../../store/node/health/runs-file.ts';
 import { CLUSTER_FILE_ENV_VARIABLE } from '../../../store/node/process/deleted-cluster.ts';
@@ -11,6 +13,7 @@ import { clusterFilePaths } from '../files/directory.ts';
 import type { NodeProcessRecord } from '../files/file-schemas.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { findNodeDataLockHolder } from './data-holder.ts';
+import { FILE_CONTROL } from './file-control.ts';
 import type { ProcessControl, ProcessRequest } from './process-control.ts';
 import { hasVariable, isProcessWorkingDirectory, listProcessesInDeletedFolder, recordWorkingDirectory } from './process-table.ts';
 import { nodeProgramFile, spawnDetachedProgram } from './program.ts';
@@ -24,7 +27,7 @@ export interface ClusterNodeProcess {
   readonly isStopped?: boolean;
 }
 
-const CONTROL: ProcessControl = SIGNAL_CONTROL;
+const CONTROL: ProcessControl = HAS_SIGNALS ? SIGNAL_CONTROL : FILE_CONTROL;
 const DOWN: ClusterNodeProcess = { state: 'down', pid: null };
 const STOPPED: ClusterNodeProcess = { ...DOWN, isStopped: true };
 /** Milliseconds that a node has to end after it was asked to stop. Then it is killed. */
@@ -104,7 +107,7 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
  */
 async function forgetOldOperations(dir: string, id: string): Promise<void> {
   const record = await readRecord(dir, id);
-  if (record === null || !CONTROL.isFromThisBoot(record.started)) await rm(clusterFilePaths.operations(dir, id), { force: true });
+  if (record === null || !CONTROL.isFromThisBoot(record.started)) await removeFile(clusterFilePaths.operations(dir, id));
 }
 
 /** Flags for the nodes of a new cluster. They let a node without data vote before it has asked all other members. */
@@ -142,7 +145,7 @@ async function forgetRuns(dir: string, id: string): Promise<void> {
 
 /** Marks the node as stopped deliberately. A node that is down but still has its `pid.json` crashed or was killed. */
 export async function removeNodeProcessRecord(dir: string, id: string): Promise<void> {
-  await rm(clusterFilePaths.process(dir, id), { force: true });
+  await removeFile(clusterFilePaths.process(dir, id));
 }
 
 async function isForgotten(dir: string, id: string): Promise<boolean> {
@@ -172,7 +175,7 @@ async function signalNode(dir: string, id: string, request: ProcessRequest): Pro
     );
   }
   try {
-    CONTROL.send(clusterFilePaths.node(dir, id), pid, request);
+    await CONTROL.send(clusterFilePaths.node(dir, id), pid, request);
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ESRCH') return null;
     throw error;

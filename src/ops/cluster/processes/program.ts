@@ -79,6 +79,7 @@ function spawnDetached(
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
       detached: true,
+      windowsHide: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
       stdio: [piped ? 'pipe' : (inherited ?? 'ignore'), logFd, logFd],
       env: { ...childEnvironment(), ...variables },

@@ -25,6 +25,6 @@ export const SIGNAL_CONTROL: ProcessControl = {
     return hasProcessFileOpen(pid, join(folder, 'data', HARD_STATE_FILE_NAMES[0]));
   },
   isFromThisBoot,
-  send: (_folder, pid, request) => void process.kill(pid, SIGNALS[request]),
+  send: async (_folder, pid, request) => void process.kill(pid, SIGNALS[request]),
   pauseTimeoutMs: 500,
 };

@@ -1,14 +1,17 @@
 /** Watches the files of a local cluster that change when members, faults or node processes change. */
 import { type FSWatcher, watch } from 'node:fs';
 import { basename } from 'node:path';
+import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 
 export class FolderWatch {
   readonly #watchers: FSWatcher[] = [];
-  #works = true;
+  #works = CAN_MOVE_OPEN_FOLDERS;
 
   /** Calls `onChange` for each change of members, faults or processes, sometimes more than once. */
   constructor(dir: string, ids: readonly string[], onChange: () => void) {
+    // A watcher must not keep `rm` from removing the cluster.
+    if (!CAN_MOVE_OPEN_FOLDERS) return;
     const folders = [
       { folder: dir, file: clusterFilePaths.faults(dir) },
       { folder: dir, file: clusterFilePaths.cluster(dir) },
@@ -17,7 +20,7 @@ export class FolderWatch {
     for (const { folder, file } of folders) this.#watch(folder, basename(file), onChange);
   }
 
-  /** False if the system has no file notifications, or none left. The caller must then poll. */
+  /** False if the system has no suitable file notifications, or none left. The caller must then poll. */
   get works(): boolean {
     return this.#works;
   }

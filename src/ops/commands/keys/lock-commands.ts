@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os';
 import { RpcError } from '../../../base/errors.ts';
+import { assertUnix } from '../../../base/platform.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
@@ -115,6 +116,8 @@ async function ownName(
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
   if (args.rest.length > 0 && context.runExternalProgram === undefined) throw programAtPromptError(context, args);
+  // Without a list of processes, the program could outlive the lock.
+  if (args.rest.length > 0) assertUnix('A lock or claim with a program');
   if (args.rest.length === 0 && args.flags.leaveBackground)
     throw new UsageError('--leave-background needs a program to run', { next: 'add -- COMMAND' });
   const locks = new Locks(store);

@@ -1,7 +1,7 @@
 /** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { classifyConnectFailure, isSilentFailure, withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
@@ -98,7 +98,7 @@ function restoreRoute(cluster: ClusterStatus, { id, route }: ObservedNode, failu
 
 function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
   if (offersDataLoss(exitReason) && dir !== null && nodes.length === 1) {
-    const command = `raftkv-tui node --config ${quoteForPosixShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
+    const command = `raftkv-tui node --config ${quoteForUserShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
     return [
       byHand(`restore a backup, or give up the entries after the damage: run ${command} until it serves, then press Ctrl-C`),
     ];

@@ -1,6 +1,6 @@
 /** Steps of remedies that depend on where a cluster runs: on this machine, or on others. */
 
-import { quoteForPosixShell } from '../../../base/text/quote.ts';
+import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { isVerdict } from '../../../store/replica/halt.ts';
 import { platformCommands } from '../../cluster/deployment/platform-commands.ts';
@@ -93,7 +93,7 @@ function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: reado
   if (deployment?.platform === 'compose')
     return `check ${names} in ${source}, which the containers read in place (sync writes the tokens, and renew the certificates)`;
   if (deployment?.platform === 'kubernetes')
-    return `run kubectl apply -k ${quoteForPosixShell(operatorDir ?? '.')} to deliver ${names}`;
+    return `run kubectl apply -k ${quoteForUserShell(operatorDir ?? '.')} to deliver ${names}`;
   const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
   return deployment === undefined ? replace : `${replace}, by copying the node's folder there and running its install.sh`;
 }
@@ -195,6 +195,6 @@ export function describeRemount({ deployment }: ClusterStatus): string {
 export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);
 
 export function describeCheck({ deployment, dir }: ClusterStatus, id: string): string {
-  const file = dir === null ? 'node.json' : quoteForPosixShell(`${dir}/${id}/node.json`);
+  const file = dir === null ? 'node.json' : quoteForUserShell(`${dir}/${id}/node.json`);
   return `check it (${deployment === undefined ? `raftkv-tui node --config ${file} --check` : platformCommands(deployment).check(id)})`;
 }

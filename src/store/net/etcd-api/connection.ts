@@ -5,6 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../../base/clock.ts';
 import type { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import { MAX_CLIENT_NAME_LENGTH } from '../../fault/plan-limits.ts';
 import type { TokenLimits } from '../access/token-limits.ts';
 import type { ClientLink } from '../clients/client-link.ts';
@@ -172,8 +173,7 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   login(token: string | undefined): Caller {
     const caller = this.loginOrNull(token);
     if (caller !== null) return caller;
-    const how =
-      'send a client certificate, or a token as the password or as Authorization: Bearer TOKEN; on this machine: eval "$(raftkv-tui env)"';
+    const how = `send a client certificate, or a token as the password or as Authorization: Bearer TOKEN; on this machine: ${USER_SHELL.evaluate('raftkv-tui env')}`;
     // Clients that have a password log in when they find etcd's words.
     throw new EtcdError(CODES.unauthenticated, `etcdserver: user name is empty; a login is needed: ${how}`);
   }

@@ -3,8 +3,8 @@
  * The log continues after a restart: data that an earlier process did not sync is still not synced.
  */
 import * as fs from 'node:fs';
-import { join } from 'node:path';
-import { renameSync } from '../../../base/file-system.ts';
+import { join, sep } from 'node:path';
+import { isLockedAgainstReaders, renameSync } from '../../../base/file-system.ts';
 import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from './operation-records.ts';
 
 /** A starting node replaces a larger operation log by a copy of the data directory. */
@@ -107,9 +107,9 @@ function begin(path: string, dataDir: string): number {
   try {
     for (const entry of fs.readdirSync(dataDir, { recursive: true, withFileTypes: true })) {
       const name = join(entry.parentPath, entry.name);
-      const path = name.slice(dataDir.length + 1);
+      const path = name.slice(dataDir.length + 1).replaceAll(sep, '/');
       if (entry.isDirectory()) note({ op: 'makeDir', path });
-      if (!entry.isFile()) continue;
+      if (!entry.isFile() || (entry.name.endsWith('.lock') && isLockedAgainstReaders(name))) continue;
       const bytes = fs.readFileSync(name);
       note({ op: 'found', path, size: bytes.length }, bytes);
     }

@@ -2,6 +2,8 @@
  * A disk that records its changes in an operation log, to simulate a power loss later. Each change is recorded after the
  * operation and before its callback.
  */
+
+import { sep } from 'node:path';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../storage/disk.ts';
 import type { OperationLog } from './operation-log.ts';
@@ -110,6 +112,6 @@ export class RecordedDisk implements Disk {
   }
 
   #relative(path: string): string {
-    return path === this.#dir ? '' : path.slice(this.#dir.length + 1);
+    return path === this.#dir ? '' : path.slice(this.#dir.length + 1).replaceAll(sep, '/');
   }
 }

@@ -6,6 +6,7 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 
 /** The path of the local cluster's cluster.json. The nodes of a deployment do not have this variable. */
 export const CLUSTER_FILE_ENV_VARIABLE = 'RAFTKV_CLUSTER_FILE';
@@ -24,6 +25,8 @@ export function watchForDeletedCluster(clusterFile: string, clock: Pick<Clock, '
 
 /** A folder that was only moved still has a path, and commands find the node there. */
 function isWorkingDirectoryDeleted(): boolean {
+  // Where the working directory cannot be deleted, deleting the cluster still takes the files in it.
+  if (!CAN_MOVE_OPEN_FOLDERS) return !existsSync('node.json');
   try {
     realpathSync.native('.');
     return false;
