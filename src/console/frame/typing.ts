@@ -164,7 +164,8 @@ function choosePauseMs(state: State, before: State): number {
   const isAnswer = holds(state, 'quit') && overlayOf(before)?.isModal === true;
   // No word begins like `qy` or `fk`. And the menu for a second node must predict with the first fault.
   const isChoice = overlayOf(before)?.kind === 'menu' && /^.[^aeiouylr]$/.test(shortcuts) && !beginsName(state, NAMES);
-  const isSecondMenu = overlayOf(state)?.kind === 'menu' && /^(.)..+\1$/.test(shortcuts);
+  const hasMoved = shortcuts.length > 3 && state.nodeCursor !== word.get(state).presses.at(-2)?.before.nodeCursor;
+  const isSecondMenu = overlayOf(state)?.kind === 'menu' && hasMoved;
   return isAnswer || isChoice || isSecondMenu ? 0 : TYPING_PAUSE_MS;
 }
 

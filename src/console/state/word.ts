@@ -37,4 +37,4 @@ export const isLetter = (key: LineEditorInputEvent): boolean => key.type === 'te
 
 /** Whether the latest keys read like `jug` or `fill`, and not like shortcuts with moves, such as `kfi` or `ull`. */
 export const hasSyllable = (state: State): boolean =>
-  /(?:[aeiou][hl]*[a-gim-z]|[a-z][aeiou](?:h|ll))\S*$/.test(word.get(state).text);
+  /(?:[aeiou][hl]*[a-gim-z]|[a-z][aeiou](?:h|l[kl]))\S*$/.test(word.get(state).text);

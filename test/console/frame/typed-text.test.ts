@@ -25,7 +25,7 @@ const COMMANDS = [
 ];
 
 /** Each of their letters is a shortcut in some view, and so is the Enter after them. */
-const SHORTCUT_SEQUENCES: readonly string[] = ['Hmm', 'of', 'ptu x 1'];
+const SHORTCUT_SEQUENCES: readonly string[] = ['Hmm', 'of', 'ptu x 1', 'up', 'us'];
 
 /** Lets notices expire, and data load. */
 async function settle(session: ConsoleSession): Promise<void> {
@@ -81,7 +81,7 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
       // In an empty store, `t` starts the traffic without a question.
       const session = await open(id, id === 'keys' || line.length % 2 === 1);
       const stored = new Map(session.store.rows);
-      await session.type([line, 'enter'], gaps);
+      await session.type([...line, 'enter'], gaps);
       expect(new Map(session.store.rows), line).toEqual(stored);
       if (session.effects.some(isHarm) || session.cluster.acted.length > 1) harmful.push(line);
       if (session.state.traffic.isRunning) await session.type(['escape', ':traffic off', 'enter'], null);
