@@ -96,6 +96,9 @@ export async function diagnoseFailure(error: unknown, context: CommandContext): 
   const halted = finding.causes?.flatMap(({ kind, nodes }) => (kind === 'halted' ? nodes : [])) ?? [];
   if (halted.length === 0) return `${describeFinding(finding)} Next: ${formatRemedy(finding.remedy, context)}`;
   // These remedies can lose writes, so the operator should see the evidence first.
+  const next = `Next: ${formatRemedy([runCommand('doctor')], context)}`;
+  if (driver.status().nodes.some(({ status }) => status?.halted?.recovery === 'left-cluster'))
+    return `${describeFinding(finding)} A restore or a recovery has not finished. ${next}`;
   const cause = halted.length === 1 ? 'does not serve because of its disk' : 'do not serve because of their disks';
-  return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. Next: ${formatRemedy([runCommand('doctor')], context)}`;
+  return `${describeFinding(finding)} ${joinWithConjunction(halted)} ${cause}. ${next}`;
 }

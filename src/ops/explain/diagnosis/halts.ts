@@ -103,7 +103,7 @@ function findUnfinishedRecovery(cluster: ClusterStatus, nodes: readonly Reportin
   const ids = nodes.map(({ id }) => id);
   const text = `${list(ids)} ${ids.length === 1 ? 'has' : 'have'} left the cluster for a restore or a recovery that has not finished.`;
   const remedy = [
-    byHand('wait for that command, or run it again if it was interrupted'),
+    byHand('wait for the restore or the recovery, or run it again if it was interrupted'),
     ...[...reachAllMembers(cluster), runCommand('recover', '--live')].map((step) => ({
       ...step,
       when: 'to continue with the present data',

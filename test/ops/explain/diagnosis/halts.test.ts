@@ -92,6 +92,13 @@ describe('a majority of old disks', () => {
   });
 });
 
+it('blames a failed request on an unfinished restore, and not on the disks', async () => {
+  const left = { cause: 'log-conflict', recovery: 'left-cluster' } as const;
+  const cluster = ['n1', 'n2', 'n3'].reduce<ClusterStatus>((status, id) => halt(status, id, left), { ...remote, leader: null });
+  const hint = await diagnoseFailure(new RpcError('NO_QUORUM'), contextOf(fakeCluster(cluster), { commands: COMMAND_REGISTRY }));
+  expect(hint).toMatch(/ A restore or a recovery has not finished\. Next: doctor$/);
+});
+
 describe('a log of another history', () => {
   const member = { url: 'wss://host3:7000/', ip: '10.0.0.3' };
   const refusedCopy = { kind: 'older', copy: member, member } as const;
