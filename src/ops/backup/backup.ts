@@ -7,6 +7,7 @@ import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { formatLine } from '../../base/text/advised-line.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -27,7 +28,6 @@ import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
 
-const NO_QUORUM_ADVICE = 'Without a quorum, backup FILE --from NODE saves what one node has.';
 const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
 
 export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
@@ -173,7 +173,9 @@ async function writeBackup(
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
     if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.snapshots === undefined && !work.signal.aborted) {
-      const advice = work.from === null ? NO_QUORUM_ADVICE : '--from needs a node that runs and has data.';
+      const line = formatLine('argv', 'backup FILE --from NODE', [], globals.clusterFlags);
+      const advice =
+        work.from === null ? `Without a quorum, ${line} saves what one node has.` : '--from needs a node that runs and has data.';
       throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. ${advice}` });
     }
     const isOfSystem = error instanceof Error && 'syscall' in error;

@@ -196,6 +196,7 @@ async function run(
     clock: realClock,
     attempt: randomBytes(16).toString('hex'),
     destroyed: flags.destroyed.flatMap((names) => names.split(',')),
+    clusterFlags: globals.clusterFlags,
     confirm,
     onProgress: (text: string) => progress.show(text),
     onStage: (next: LiveStage) => {
@@ -234,13 +235,19 @@ function readAccess({ globals }: Invocation): Promise<ClusterAccess> {
   });
 }
 
+function describeHalt({ departure, disk, halt }: RecoveryState): string | null {
+  if (halt === undefined) return null;
+  // A member that has left reports a log conflict, although its log has none.
+  const hasOnlyLeft = departure !== undefined && halt === 'log-conflict' && disk !== 'damaged';
+  return hasOnlyLeft ? 'it has left the old cluster' : `halted (${halt})`;
+}
+
 function describeMembers({ members, silent }: LivePlan): readonly string[] {
-  const problemOf = ({ halt }: RecoveryState): string | null => (halt === undefined ? null : `halted (${halt})`);
   return [
     ...members.map((state) =>
       state.isReplaced === true
         ? describeDisk({ ...state, state: 'old', problem: 'its data are from before a restore or a recovery' })
-        : describeDisk({ ...state, state: state.disk, problem: problemOf(state) }),
+        : describeDisk({ ...state, state: state.disk, problem: describeHalt(state) }),
     ),
     ...[...silent].map(([id, reason]) => `${id}  does not answer, and will be removed: ${reason}`),
   ];

@@ -2,7 +2,9 @@
  * The settings that belong to a whole cluster. Their home is `settings` in the operator's access.json. A change that was made on
  * all machines instead is taken into it, so that the next node gets it too.
  */
+
 import { LIMITS } from '../../base/limits.ts';
+import { formatLine, type TypedFlags } from '../../base/text/advised-line.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import type { ClusterSettings } from '../../store/replica/status.ts';
 
@@ -78,6 +80,7 @@ export function resolveSettings({ folders, home, record, running }: SettingsSour
 export function describeResolution(
   { adopted, settings }: ResolvedSettings,
   running: SettingsSources['running'],
+  clusterFlags: TypedFlags,
 ): readonly string[] {
   const differences = SETTING_NAMES.flatMap((name) => {
     const others = [...running].filter(([, own]) => !isSame(name, own, settings));
@@ -87,7 +90,8 @@ export function describeResolution(
     });
   });
   const taken = list(adopted.map((name) => describeSetting(settings, name)));
-  const next = differences.length === 0 ? [] : ['Run raftkv-tui doctor to see what to change on those machines.'];
+  const doctor = formatLine('argv', 'doctor', [], clusterFlags);
+  const next = differences.length === 0 ? [] : [`To see what to change on those machines, run: ${doctor}`];
   return [...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]), ...differences, ...next];
 }
 

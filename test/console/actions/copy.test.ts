@@ -30,6 +30,7 @@ it('copies bytes as base64, and offers no line to edit them', async () => {
   await bench.type('4', has('(binary data, 2 B: 89 ff)'));
   await bench.type('y', has('Copied the value in base64 (4 bytes)'));
   await bench.type('e', has('This value is not text.'));
+  expect(bench.output.written).toContain('--cluster');
   bench.input.write('d');
   await bench.ended;
 });

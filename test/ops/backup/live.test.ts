@@ -291,6 +291,20 @@ it('advises a sync through the same address after it has removed a member', asyn
   expect(out).toContain(`raftkv-tui sync --cluster ./FOLDER --url ${urlOf('n1')}`);
 });
 
+it('advises a restore through the same address if no member has data', async () => {
+  await create(['n1', 'n2']);
+  await stop('n1', 'n2');
+  rmSync(data('n1'), { recursive: true });
+  await start('n1');
+  expect((await live('recover', '--destroyed', 'n2')).err).toContain(`raftkv-tui restore FILE --live --url ${urlOf('n1')}`);
+});
+
+it('reports no log conflict for a member that has only left', async () => {
+  await create(['n1']);
+  await call('n1', 'recovery.leave', { attempt: 'b'.repeat(32), after: 0, replaces: CLUSTER });
+  expect((await live('recover')).err).toMatch(/^n1 +whole.*: it has left the old cluster$/m);
+});
+
 it('keeps a node that has left bound to its attempt, also after a restart', async () => {
   await create(['n1']);
   await call('n1', 'recovery.leave', { attempt: 'b'.repeat(32), after: 0, replaces: CLUSTER });

@@ -28,15 +28,15 @@ describe('the settings of access.json after an update', () => {
     const running = nodes({ electionMs: 500, etcdApi: { port: 2_380 } }, { etcdApi: { port: 2_379 } });
     const resolved = resolveSettings({ home: {}, record: steady({}), folders: [], running });
     expect(resolved.settings).toEqual({ etcdApi: { port: 2_379 } });
-    expect(describeResolution(resolved, running)).toEqual(['access.json now has etcdApi, as all nodes do.']);
+    expect(describeResolution(resolved, running, {})).toEqual(['access.json now has etcdApi, as all nodes do.']);
   });
 
   it('name the nodes that differ', () => {
     const running = nodes({ etcdApi: { port: 2_379 } }, {});
     const resolved = resolveSettings({ home: {}, record: steady({}), folders: [], running });
-    expect(describeResolution(resolved, running)).toEqual([
+    expect(describeResolution(resolved, running, { cluster: './prod' })).toEqual([
       'access.json has no etcdApi, but n1 runs with etcdApi.',
-      expect.stringContaining('doctor'),
+      expect.stringContaining('raftkv-tui doctor --cluster ./prod'),
     ]);
   });
 });

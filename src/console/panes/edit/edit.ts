@@ -3,6 +3,7 @@
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
+import { clusterFlagsOf } from '../../../ops/commands/advised-command.ts';
 import { describeConflict, type SaveOutcome, saveValue } from '../../../ops/commands/keys/save-value.ts';
 import {
   beginDraft,
@@ -95,7 +96,7 @@ function createEdit(
 }
 
 function beginEdit(state: State, key: string, kv: KeyValue | null, inEditor: boolean): State {
-  const problem = findEditProblem(kv?.value ?? '');
+  const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(state));
   if (problem !== null) return notify(state, problem, 'warn');
   const draft = findDraft(state, key);
   const edit = createEdit('edit', key, draft ?? beginDraft(kv), draft?.cursor);

@@ -5,6 +5,7 @@ import type { ClusterSettings, MemberStatus } from '../../../store/replica/statu
 import { clusterSettingsSchema } from '../../../store/wire/status-schema.ts';
 import { describeResolution, type ResolvedSettings, resolveSettings } from '../settings.ts';
 import { parseJsonFileTextOrNull } from './file-schemas.ts';
+import { isPath } from './home.ts';
 import { machineOf } from './machine-address.ts';
 import { type ConnectionConfig, DEFAULT_ETCD_PORT, operatorFolderPaths as paths } from './operator-folder.ts';
 import { readPrivateFile } from './private-files.ts';
@@ -46,7 +47,12 @@ export async function readFolderSettings(
   const { etcdApi } = resolved.settings;
   const etcdPorts =
     etcdApi === undefined ? new Map() : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
-  return { ...resolved, etcdPorts, hostNames, notes: describeResolution(resolved, running) };
+  return {
+    ...resolved,
+    etcdPorts,
+    hostNames,
+    notes: describeResolution(resolved, running, { cluster: isPath(dir) ? dir : `./${dir}` }),
+  };
 }
 
 /** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder is used. */

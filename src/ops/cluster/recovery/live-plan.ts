@@ -1,5 +1,6 @@
 /** Decides from the members' answers whether a new cluster may begin. plan.ts chooses its log (docs/decisions/0013-recovery.md). */
 import type { NodeId } from '../../../base/brand.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isVoter, listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RecoveryState } from '../../../store/wire/recovery-methods.ts';
@@ -16,9 +17,6 @@ import {
   type RecoveryPlan,
 } from './plan.ts';
 
-const CONFLICT_ADVICE =
-  'Save both with raftkv-tui backup FILE --from NODE. Then restart each wrong node with its own data folder, or an empty one.';
-
 export interface LivePlan extends RecoveryPlan<RecoveryState> {
   /** The members of the new cluster. */
   readonly members: readonly RecoveryState[];
@@ -26,13 +24,15 @@ export interface LivePlan extends RecoveryPlan<RecoveryState> {
   readonly silent: ReadonlyMap<NodeId, string>;
 }
 
-export function planLive({ failures, states }: Survey): LivePlan {
+export function planLive({ failures, states }: Survey, clusterFlags?: TypedFlags): LivePlan {
   const deployments = [...Map.groupBy(states, ({ configuredId }) => configuredId).values()];
   if (deployments.length > 1)
     throw new Obstacle(`nodes of different clusters answer (${describeGroups(deployments)}). Stop those of the abandoned one.`);
   const copy = states.find(({ halt }) => halt === 'second-copy');
   if (copy !== undefined) throw new Obstacle(`two processes run as ${copy.id}. Stop one of them.`);
-  const { best, intact, longer } = planRecovery(states, CONFLICT_ADVICE);
+  const backup = formatLine('argv', 'backup FILE --from NODE', [], clusterFlags);
+  const onConflict = `Save both with: ${backup}\nThen restart each wrong node with its own data folder, or an empty one.`;
+  const { best, intact, longer } = planRecovery(states, onConflict);
   const named = new Set(states.flatMap(({ configuration }) => listMemberIds(configuration)));
   for (const id of best?.configuration.removed ?? []) named.delete(id);
   // A leader that has removed itself may have the best log.
@@ -76,12 +76,10 @@ export function assertOnlyCluster(plan: LivePlan, destroyed: readonly string[], 
   );
 }
 
-export function chooseSurvivor({ best }: LivePlan): RecoveryState {
-  if (best === null)
-    throw new Obstacle(
-      'no member has any data left. Add --empty to begin without keys, or restore a backup: raftkv-tui restore FILE --live',
-    );
-  return best;
+export function chooseSurvivor({ best }: LivePlan, clusterFlags?: TypedFlags): RecoveryState {
+  if (best !== null) return best;
+  const restore = formatLine('argv', 'restore FILE --live', [], clusterFlags);
+  throw new Obstacle(`no member has any data left. Add --empty to begin without keys, or restore a backup: ${restore}`);
 }
 
 /** Throws an Obstacle that ends with `advice` if a member has keys. */

@@ -3,6 +3,7 @@ import { asLogIndex, asTerm, type NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
 import { clusterIdOf, type RecoveryState, type Successor } from '../../../store/wire/recovery-methods.ts';
@@ -37,6 +38,8 @@ export interface LiveOptions {
   /** A new random id, which becomes that of the cluster. */
   readonly attempt: string;
   readonly destroyed: readonly string[];
+  /** The flags that select this cluster in an advised command. */
+  readonly clusterFlags?: TypedFlags;
   /** Absent for a recovery from the members' logs. */
   readonly restore?: LiveRestore;
   /** Asked before the first change. If it declines, the result is null. */
@@ -61,7 +64,7 @@ type Start = { readonly founder: RecoveryState } | { readonly begun: RecoverySta
 /** Resolves once the new cluster serves. Rejects with a ClusterError that says what was changed. */
 export async function recoverLive(options: LiveOptions, survey: Survey): Promise<LiveResult | null> {
   const { attempt, confirm, restore } = options;
-  const plan = await beforeChanges(async () => planLive(survey));
+  const plan = await beforeChanges(async () => planLive(survey, options.clusterFlags));
   const start = await beforeChanges(async () =>
     restore === undefined ? prepareRecovery(options, plan) : prepareRestore(options, restore, plan),
   );
@@ -93,14 +96,14 @@ const addressOf = ({ id, members }: RecoveryState): MemberAddress => ({
   url: members.find((member) => member.id === id)?.url ?? '',
 });
 
-function prepareRecovery({ destroyed }: LiveOptions, plan: LivePlan): Start {
+function prepareRecovery({ clusterFlags, destroyed }: LiveOptions, plan: LivePlan): Start {
   const { best } = plan;
   if (isWorking(plan)) {
     if (best?.successor !== undefined && best.successor.backupHash === undefined && isFresh(best)) return { begun: best };
     throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}), so the cluster needs no recovery.`);
   }
   assertOnlyCluster(plan, destroyed, leftIn(plan));
-  return { founder: chooseSurvivor(plan) };
+  return { founder: chooseSurvivor(plan, clusterFlags) };
 }
 
 /**
@@ -132,8 +135,9 @@ async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: 
   if (restored?.successor?.backupHash === hash) {
     if (isWorking(plan)) return { begun: restored };
     const changes = formatCountWithNoun(countLaterChanges(restored), 'later change');
+    const recover = formatLine('argv', 'recover --live', [], options.clusterFlags);
     throw new Obstacle(
-      `this backup is already restored, but the cluster has lost its majority since. To keep its ${changes}, start the other members, or run raftkv-tui recover --live`,
+      `this backup is already restored, but the cluster has lost its majority since. To keep its ${changes}, start the other members, or run ${recover}`,
     );
   }
   if (receiver === null) throw refusal;
@@ -179,7 +183,7 @@ async function resume(options: LiveOptions, { members }: LivePlan, begun: Recove
 }
 
 async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: RecoveryState): Promise<LivePlan> {
-  const { attempt, calls, clock, destroyed, onProgress, restore } = options;
+  const { attempt, calls, clock, clusterFlags, destroyed, onProgress, restore } = options;
   const after = Math.max(...shown.members.map(originOf));
   const states: RecoveryState[] = [];
   options.onStage?.('leaving');
@@ -189,12 +193,12 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
     const replaces = state.departure?.attempt ?? clusterIdOf(state);
     states.push(await calls.call(state.id, 'recovery.leave', { attempt, after, replaces }));
   }
-  const plan = planLive({ states, failures: shown.silent });
+  const plan = planLive({ states, failures: shown.silent }, clusterFlags);
   assertOnlyCluster(plan, destroyed, leftIn(shown));
   const isRestore = restore !== undefined;
   if (isRestore && restore.mode !== 'replace') assertEmpty(plan.members, restore.advice.whileHalted);
   if (!isRestore && losesNothing(shown) && !losesNothing(plan)) throw new Obstacle('writes may be lost. Repeat the command.');
-  const founder = isRestore ? receiver : chooseSurvivor(plan);
+  const founder = isRestore ? receiver : chooseSurvivor(plan, clusterFlags);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
   options.onStage?.('founding');
   onProgress(`${founder.id} is writing the data of the new cluster`);

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
@@ -20,13 +21,15 @@ const SHOWN_PERCENT_STEP = 10;
 export interface WaitOptions {
   readonly calls: Pick<MemberCalls, 'stateOf' | 'peersOf'>;
   readonly clock: Clock;
+  /** The flags that select this cluster in an advised command. */
+  readonly clusterFlags?: TypedFlags;
   readonly onProgress: (text: string) => void;
 }
 
 type Peers = MemberStatus['peers'];
 
 export async function waitForMembers(
-  { calls, clock, onProgress }: WaitOptions,
+  { calls, clock, clusterFlags, onProgress }: WaitOptions,
   clusterId: string,
   addresses: readonly MemberAddress[],
 ): Promise<{ readonly successor: Successor; readonly members: readonly RecoveryState[] }> {
@@ -47,7 +50,7 @@ export async function waitForMembers(
     if (text !== shown) onProgress(text);
     shown = text;
     if (clock.now() - changedAt >= STALLED_MS + STALLED_MS_PER_KEY * (successor?.keys ?? 0))
-      throw giveUp(text, successor, answers);
+      throw giveUp(text, successor, answers, clusterFlags);
   }
 }
 
@@ -77,10 +80,16 @@ function describeTransfers(peers: Peers): string {
   return shares.length === 0 || percent === 0 ? '' : ` (${percent} % of the data sent)`;
 }
 
-function giveUp(text: string, successor: Successor | undefined, answers: readonly (RecoveryState | string)[]): ClusterError {
+function giveUp(
+  text: string,
+  successor: Successor | undefined,
+  answers: readonly (RecoveryState | string)[],
+  clusterFlags?: TypedFlags,
+): ClusterError {
   const problems = answers.filter((answer) => typeof answer === 'string').map((problem) => `\n  ${problem}`);
   const next = successor === undefined ? 'It may not have begun' : 'It has begun, and its nodes continue by themselves';
-  return new ClusterError(`Stopped ${text}. ${next}. Repeat the command, or run raftkv-tui doctor.${problems.join('')}`);
+  const doctor = formatLine('argv', 'doctor', [], clusterFlags);
+  return new ClusterError(`Stopped ${text}. ${next}. Repeat the command, or run ${doctor}${problems.join('')}`);
 }
 
 function hasJoined(state: RecoveryState): boolean {

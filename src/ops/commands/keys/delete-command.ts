@@ -142,7 +142,9 @@ async function previewRange(context: CommandContext, args: Args, range: KeyRange
 
 async function countRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
   if (args.flags.ifRevision !== null)
-    throw new UsageError('--dry-run and --if-revision exclude each other', { next: 'get KEY shows its revision' });
+    throw new UsageError('--dry-run and --if-revision exclude each other', {
+      next: `to see its revision: ${formatCommand(context, 'get KEY')}`,
+    });
   const { plan, text, details, isRevertible } = await previewRange(context, args, range);
   const keys = countKeys(plan.changes);
   const json = { keys, deleted: 0, revision: plan.revision, revertible: isRevertible };

@@ -62,7 +62,7 @@ export async function missingRevisionError(typed: TypedRevert): Promise<UsageErr
   } catch (error) {
     return new UsageError(message, {
       details: [`Their recent changes cannot be read: ${errorMessageOf(error)}`],
-      next: 'history KEY shows the revision of a change or deletion; subtract 1 to take it back',
+      next: `${formatCommand(typed.context, 'history KEY')} shows the revision of a change or deletion; subtract 1 to take it back`,
     });
   }
 }

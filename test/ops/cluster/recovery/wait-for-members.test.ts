@@ -35,7 +35,8 @@ async function wait(shareAt: (elapsedMs: number) => number): Promise<readonly st
   ];
   const shown: string[] = [];
   const onProgress = (text: string): void => void shown.push(text);
-  const waiting = waitForMembers({ calls: { stateOf, peersOf }, clock: realClock, onProgress }, 'new', ADDRESSES);
+  const clusterFlags = { cluster: './prod' };
+  const waiting = waitForMembers({ calls: { stateOf, peersOf }, clock: realClock, clusterFlags, onProgress }, 'new', ADDRESSES);
   await Promise.all([waiting, vi.advanceTimersByTimeAsync(2 * TRANSFER_MS)]);
   return shown;
 }
@@ -49,5 +50,5 @@ it.each([
   ['has stalled', () => 0.5],
   ['keeps starting again', (elapsedMs: number) => (elapsedMs % 5_000) / TRANSFER_MS],
 ])('gives up on a transfer that %s', async (_, shareAt) => {
-  await expect(wait(shareAt)).rejects.toThrow('Stopped waiting for n2');
+  await expect(wait(shareAt)).rejects.toThrow(/^Stopped waiting for n2.* raftkv-tui doctor --cluster \.\/prod$/);
 });
