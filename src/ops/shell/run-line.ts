@@ -109,7 +109,7 @@ function parseWords(
         ),
     };
   };
-  return { refresh: () => refreshFor(spec, args, context.driver, node), prepare };
+  return { refresh: () => refreshFor(spec, args, context.driver, node?.name), prepare };
 }
 
 /** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
