@@ -35,7 +35,7 @@ const SETTING: Partial<SimOptions> = {
 };
 
 /** Few seeds show the stale read, and one of the first from here on does. */
-const FIRST_SEED = 10;
+const FIRST_SEED = 14;
 
 /** The first broken promise among a few seeds whose clients read by lease alone. */
 async function firstBroken(leaseMs: number, seeds: number): Promise<string | null> {
