@@ -64,7 +64,7 @@ function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: Import
   if (error !== null) why = `${stopped}: ${place}${describeError(error)}`;
   else if (stoppedBy !== null) why = describeBad(stoppedBy);
   const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
-  const unknown = isCancelled ? ', and perhaps some that were in flight' : '';
+  const unknown = isCancelled || error?.outcome === 'unknown' ? ', and perhaps some that were in flight' : '';
   const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written${unknown}; ${resume}`;
   const result = failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
   const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';

@@ -174,6 +174,7 @@ describe('import', () => {
     const run = await cli(['import', file('a.tsv', 'a\t1\n'), '--json'], { cluster, env: env() });
     expect(run).toMatchObject({ exit: 4, err: expect.stringMatching(/\(unknown\) .*the same command continues/) });
     expect(run.err).not.toContain('read the key');
+    expect(run.err).toContain('0 records were written, and perhaps some that were in flight');
     expect(JSON.parse(run.out).error).toMatchObject({ outcome: 'unknown', next: 'repeat the import' });
   });
 
