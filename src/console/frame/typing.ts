@@ -46,8 +46,13 @@ export function takeTypedKey(state: State, key: Key): State {
   // A question that a typed word has opened must not be answered by the next word.
   const isListening = !isInField(start) && (isInView || openField.get(start).mayBeWord);
   const begins = isListening && isLetter(key) && bindingOfKey(start, keyName(key))?.action !== 'command';
-  return begins ? press(start, key) : play(start, key);
+  if (begins) return press(start, key);
+  const after = play(start, key);
+  // A letter that does not answer a question may begin a word, whose `y` or Enter must not answer it either.
+  return isLetter(key) && isAtQuestion(start) && isAtQuestion(after) ? press(start, key, after) : after;
 }
+
+const isAtQuestion = (state: State): boolean => state.overlay !== null && overlayOf(state)?.isQuestion?.(state.overlay) === true;
 
 /** No key has come until `typingDueAt`. */
 export function endTypingPause(state: State): State {
@@ -144,9 +149,9 @@ function tryKey(state: State, key: Key): State | null {
   return routeKey(later, key) === later ? null : after;
 }
 
-function press(start: State, key: Key): State {
+function press(start: State, key: Key, played?: State): State {
   const before = doubtField(start);
-  const [{ text, presses }, after] = [word.get(before), tryKey(before, key)];
+  const [{ text, presses }, after] = [word.get(before), played ?? tryKey(before, key)];
   const state = word.set(holdEffects(after ?? before, before), {
     text: text + (key.type === 'text' ? key.text : ''),
     presses: [...presses, { key, before, after: after ?? before }],
@@ -172,10 +177,13 @@ function choosePauseMs(state: State, before: State): number {
 /** `line` is the end of the word. The moves before it stay. */
 function toPrompt(state: State, line = word.get(state).text): State {
   const moves = word.get(state).presses.slice(0, -line.length);
-  const question = state.overlay === null || isInField(state) ? undefined : overlayOf(state)?.cancel?.(state, state.overlay);
-  const moved = moves.reduce((next, { key }) => play(next, key), takeBackWord(question ?? state));
-  return openCommandLine(openField.reset(moved), line);
+  const moved = moves.reduce((next, { key }) => play(next, key), takeBackWord(cancelQuestion(state)));
+  // If the word has answered a question, that question is open again.
+  return openCommandLine(openField.reset(isAtQuestion(state) ? moved : cancelQuestion(moved)), line);
 }
+
+const cancelQuestion = (state: State): State =>
+  state.overlay === null || isInField(state) ? state : (overlayOf(state)?.cancel?.(state, state.overlay) ?? state);
 
 const play = (state: State, key: Key): State =>
   routeKey(state, key) ?? (state.overlay === null ? notify(state, explainUnboundKey(key, keyFor(state.keymap, 'help'))) : state);

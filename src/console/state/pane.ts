@@ -190,6 +190,8 @@ export interface Overlay<T extends OverlayState = OverlayState> extends Pane {
   hints(state: State, own: T): readonly Hint[];
   /** Whether it takes letters as text at present. */
   isField?(own: T): boolean;
+  /** Whether it waits for one key that accepts or declines. */
+  isQuestion?(own: T): boolean;
   /** Gets the keys that do not move in `list`. */
   onKey(state: State, own: T, key: LineEditorInputEvent): State;
   list?(state: State, own: T): List;

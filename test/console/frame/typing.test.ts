@@ -247,6 +247,32 @@ describe('a write in Keys', () => {
   });
 });
 
+describe.each([
+  ['a deletion', 'keys', ['end', 'x']],
+  ['a harmful fault', 'overview', [':kill n1,n2,n3', 'enter']],
+])('the open question about %s', (_, view, opening) => {
+  async function ask(): Promise<readonly [ConsoleSession, () => boolean]> {
+    const session = await open(view);
+    expect(await session.press(...opening)).toMatch(/y\/N|Enter delete/);
+    await session.send({ type: 'clock', now: session.state.now + 5_000, wall: session.state.wall });
+    return [session, () => session.cluster.acted.length > 0 || !session.store.rows.has('color')];
+  }
+
+  it.each(['get key', 'status', 'why', 'type', 'keys'])('is cancelled by the line %s', async (line) => {
+    const [session, isAccepted] = await ask();
+    await session.pressApart(120, [line, 'enter']);
+    expect(isAccepted()).toBe(false);
+    expect(session.state.transcript.at(-1)?.line).toBe(line);
+    expect(session.state.transcript.filter(({ result }) => result === null)).toEqual([]);
+  });
+
+  it.each(['y', 'ty', 'jjy', 'xxxy'])('is accepted by %s', async (letters) => {
+    const [session, isAccepted] = await ask();
+    await session.pressApart(120, [letters]);
+    expect(isAccepted()).toBe(true);
+  });
+});
+
 it('keeps the function of an Alt key, and the case of a letter after Esc', () => {
   expect(promptOf(press(consoleState(), [':get x', 'alt-b', 'y']).state)).toBe('get yx');
   expect(press(consoleState(), [':get', 'alt-C']).state).toMatchObject({ overlay: null, view: 'clients' });

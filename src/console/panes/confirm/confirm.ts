@@ -27,6 +27,7 @@ export const confirmation: Overlay<Confirmation> = {
   kind: 'prompt',
   isModal: true,
   isField: ({ expected }) => expected !== null,
+  isQuestion: ({ expected }) => expected === null,
   opens: {
     confirm: (state, asked) => withOverlay<Confirmation>(state, { ...asked, type: 'confirm', typed: '', since: state.now }),
   },

@@ -49,6 +49,7 @@ export const keyAction: Overlay<KeyAction> = {
   kind: 'prompt',
   isModal: true,
   isField: ({ stage }) => stage === 'naming',
+  isQuestion: ({ stage }) => stage === 'review',
   render: (state, action, area, glyphs) => renderActionPanel(state, action, area, glyphs),
   statusLine: (_, action, width, glyphs) => renderActionLine(action, width, glyphs),
   hints: (_, action) => listActionHints(action),
