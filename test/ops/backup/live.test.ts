@@ -155,12 +155,13 @@ it.each([
 ])('names the state and a line that finishes the work after Ctrl-C at %s', async (method, state) => {
   await create(['n1']);
   await put('n1', 'old');
-  const [original, others] = [MemberCalls.prototype.call, process.listeners('SIGINT')];
+  const original = MemberCalls.prototype.call;
+  using listen = vi.spyOn(process, 'on');
   const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(this: MemberCalls, ...args) {
     if (args[1] !== method) return original.apply(this, args);
     spy.mockRestore();
     using kill = vi.spyOn(process, 'kill').mockReturnValue(true);
-    process.listeners('SIGINT').find((listener) => !others.includes(listener))?.('SIGINT');
+    listen.mock.calls.findLast(([event]) => event === 'SIGINT')?.[1]('SIGINT');
     await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
     throw new Error('the process has ended');
   });
