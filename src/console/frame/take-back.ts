@@ -17,7 +17,8 @@ export function isFinal(effect: Effect): boolean {
   if (effect.type === 'run-line') return effect.isHarmless !== true;
   if (effect.type === 'lesson') return effect.input?.type !== 'choose';
   if (effect.type === 'travel') return effect.move !== 'here';
-  return effect.type !== 'preview' && effect.type !== 'redraw';
+  // The screen says at once that the text was copied.
+  return effect.type !== 'preview' && effect.type !== 'redraw' && effect.type !== 'copy';
 }
 
 /** Takes the final effects out of those that were emitted since `before`. Only loads of data may overtake them. */

@@ -32,6 +32,10 @@ async function open(view: string): Promise<ConsoleSession> {
   return session;
 }
 
+it('copies at once, since the screen says so at once', () => {
+  expect(type(consoleState(), ['y']).effects).toMatchObject([{ type: 'copy' }]);
+});
+
 describe('a command without its colon', () => {
   it('is shown while it is held', () => {
     expect(
