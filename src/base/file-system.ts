@@ -1,7 +1,7 @@
 /** The operations on files whose rules depend on the operating system: syncs, renames, deletions, locks and access rights. */
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
-import { join, sep } from 'node:path';
+import { join, sep, win32 } from 'node:path';
 import { systemErrorCodeOf } from './cluster-error.ts';
 import { IS_WINDOWS } from './platform.ts';
 import { escapeForTerminal } from './safe.ts';
@@ -173,3 +173,17 @@ export function warnOfExposedTokens(path: string, out: { write(text: string): un
 
 /** Whether the system takes this file name for a device. */
 export const isDeviceName = (name: string): boolean => IS_WINDOWS && /^(?:con|prn|aux|nul|com\d|lpt\d)$/i.test(name);
+
+/**
+ * Refuses a file name that Windows does not allow. Node bypasses some of those rules, and would create a file that other programs
+ * cannot open or delete. On NTFS, a colon selects a hidden stream of another file.
+ */
+export function assertValidFileName(path: string): void {
+  if (!IS_WINDOWS) return;
+  const name = win32.basename(path);
+  const [stem = ''] = name.split('.');
+  if (isDeviceName(stem)) throw new Error(`Windows reserves the name '${stem}' for a device`);
+  const reserved = /[<>:"|?*]/.exec(name)?.[0];
+  if (reserved !== undefined) throw new Error(`a file name cannot contain '${reserved}' on Windows`);
+  if (/[. ]$/.test(name)) throw new Error('a file name cannot end with a dot or a space on Windows');
+}

@@ -4,7 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { removeFile, rename } from '../../base/file-system.ts';
+import { assertValidFileName, removeFile, rename } from '../../base/file-system.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
@@ -62,6 +62,7 @@ function resolveLinks(path: string): string {
 }
 
 async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget> {
+  assertValidFileName(path);
   const draft = `${path}.${process.pid}.tmp`;
   const create = (): Promise<FileHandle> => open(draft, 'ax', 0o600);
   let file = await create();
