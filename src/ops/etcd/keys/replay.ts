@@ -9,7 +9,7 @@ import type { ReplayQuery } from '../../cluster/driver.ts';
 import { ETCD_DEADLINE_MS, type EtcdCaller } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';
 import { encodeRange } from './key-codec.ts';
-import { watchEtcdKeys } from './watch-keys.ts';
+import { type EtcdWatchOptions, watchEtcdKeys } from './watch-keys.ts';
 
 /** etcd sends old events every 100 ms, but needs longer to encode those of many keys. */
 const SILENCE_MS = { key: 300, prefix: 750 };
@@ -38,20 +38,24 @@ export async function replayEtcdChanges(
   const verdict = Promise.withResolvers<boolean>();
   const seen: Effect = { newestPut: query.from - 1, growth: 0 };
   let expected: Promise<Partial<Effect>> | undefined;
-  let events = 0;
+  let [events, reached] = [0, 0];
+  const watching = { deadlineMs, maxOutageMs: deadlineMs, needsLeader, signal, lastRevision: query.last };
+  const silenceMs = SILENCE_MS['key' in query.keys ? 'key' : 'prefix'];
+  const deletes = followDeletes(caller, query, watching, silenceMs);
   const judge = async (): Promise<void> => {
     const [eventsBefore, isLate] = [events, performance.now() >= deadline];
+    await deletes.settled;
     expected ??= readEffect(caller, query, { ...options, signal });
     const { newestPut = 0, growth = seen.growth } = await expected;
-    const isExplained = seen.newestPut >= newestPut && seen.growth === growth;
+    const isExplained = seen.newestPut >= newestPut && seen.growth === growth && reached >= deletes.newest;
     if (events === eventsBefore && (isExplained || isLate)) verdict.resolve(isExplained);
   };
-  const silence = { ms: SILENCE_MS['key' in query.keys ? 'key' : 'prefix'], onSilence: () => void judge().catch(verdict.reject) };
+  const silence = { ms: silenceMs, onSilence: () => void judge().catch(verdict.reject) };
   const read = async (): Promise<boolean> => {
-    const watching = { deadlineMs, maxOutageMs: deadlineMs, needsLeader, signal, silence, lastRevision: query.last };
-    for await (const event of watchEtcdKeys(caller, { ...query.keys, fromRevision: query.from }, watching)) {
+    for await (const event of watchEtcdKeys(caller, { ...query.keys, fromRevision: query.from }, { ...watching, silence })) {
       if (event.revision > query.last || signal.aborted) break;
       events += 1;
+      reached = event.revision;
       if (event.kv === null) seen.growth -= 1;
       else seen.newestPut = event.revision;
       if (event.kv?.version === 1) seen.growth += 1;
@@ -60,6 +64,26 @@ export async function replayEtcdChanges(
     return !signal.aborted;
   };
   return Promise.race([read(), verdict.promise]).finally(() => ended.abort());
+}
+
+/** The present keys show nothing of one that was created and deleted. Deletes have no values, so on their own they arrive quickly. */
+function followDeletes(
+  caller: EtcdCaller,
+  { keys, from, last }: ReplayQuery,
+  watching: EtcdWatchOptions,
+  silenceMs: number,
+): { readonly newest: number; readonly settled: Promise<void> } {
+  const { promise: settled, resolve, reject } = Promise.withResolvers<void>();
+  const deletes = { newest: 0, settled };
+  const options = { ...watching, filters: ['NOPUT'], silence: { ms: silenceMs, onSilence: resolve } } as const;
+  const read = async (): Promise<void> => {
+    for await (const { revision } of watchEtcdKeys(caller, { ...keys, fromRevision: from }, options))
+      if (revision <= last) deletes.newest = revision;
+  };
+  read().then(resolve, reject);
+  // A replay that reaches its last revision does not ask for the deletes.
+  settled.catch(() => {});
+  return deletes;
 }
 
 /** Leaves out what cannot be read. */

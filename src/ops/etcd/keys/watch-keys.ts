@@ -13,12 +13,13 @@ import { decodeKeyValue, type EtcdRange, encodeRange, revisionOf } from './key-c
 const RETRY_MS = 200;
 const CONNECT_MS = 2_000;
 
-interface EtcdWatchOptions extends WatchOptions {
+export interface EtcdWatchOptions extends WatchOptions {
   /** The watch leaves a member that has no leader, since such a member gets no changes. */
   readonly needsLeader?: boolean;
   /** The watch ends with the response that reaches this revision. */
   readonly lastRevision?: number;
   readonly silence?: SilenceOptions;
+  readonly filters?: readonly 'NOPUT'[];
 }
 
 export async function* watchEtcdKeys(
@@ -43,7 +44,13 @@ export async function* watchEtcdKeys(
     try {
       // Renews an expired token, which etcd would report to a watch as a missing permission.
       if (transport.hasLogin) await transport.call(address, 'Range', { ...ownKey, serializable: true }, timing);
-      const create_request = { ...range, start_revision: next, prev_kv: query.previous, progress_notify: true };
+      const create_request = {
+        ...range,
+        start_revision: next,
+        prev_kv: query.previous,
+        progress_notify: true,
+        filters: options.filters,
+      };
       const open: OpenWatch = (observer) => transport.stream(address, 'Watch', { create_request }, { ...timing, observer });
       for await (const response of readResponses(open, range, silence)) {
         if (response.created) {
