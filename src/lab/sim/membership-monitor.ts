@@ -8,6 +8,7 @@ import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import type { Replica } from '../../store/replica/replica.ts';
+import { MemberRefusalMonitor } from './member-refusal-monitor.ts';
 
 export interface ConfigEntry extends LogEntryId {
   readonly configuration: MembershipConfiguration;
@@ -27,6 +28,7 @@ interface TermRecord {
 }
 
 export class MembershipMonitor {
+  readonly refusals: MemberRefusalMonitor;
   readonly #isCommitted: (id: LogEntryId) => boolean;
   readonly #terms: TermRecord[] = [];
   /** The configurations of all logs, in the order in which leaders appended them. */
@@ -35,6 +37,7 @@ export class MembershipMonitor {
 
   constructor(isCommitted: (id: LogEntryId) => boolean) {
     this.#isCommitted = isCommitted;
+    this.refusals = new MemberRefusalMonitor(isCommitted);
   }
 
   /** The configurations in a node's snapshot and log after its last turn, oldest first. */
@@ -119,6 +122,7 @@ export class MembershipMonitor {
     const held = this.#find(status, log);
     const previous = held.at(-1);
     this.#entries.push({ index, term, configuration });
+    this.refusals.appended({ index, term }, configuration);
     const detail = (): unknown => ({ id, index, term, commitIndex, configuration, previous });
     assert(
       this.#isCommitted({ index: commitIndex, term }),

@@ -432,6 +432,7 @@ class Simulation {
     this.#etcd?.checkEnd();
     this.#checkHistory();
     referee.refusals.checkEnd();
+    referee.membership.refusals.checkEnd();
   }
 
   /** No put may take effect from a list that was not executed. A refused transaction executes neither list. */

@@ -52,6 +52,36 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: BY_NODE, seconds: 3, options: { ...PATIENT_BATCHES, strayShare: 0.05, faults: 0 } },
   },
   {
+    name: 'late-member-change-is-refused',
+    title: 'A change of the members gets a definite error at its deadline, although it is in the log',
+    source,
+    edits: [
+      {
+        file: 'store/replica/membership.ts',
+        find: "now >= deadline ? refusal('UNKNOWN_OUTCOME')",
+        replace: "now >= deadline ? refusal('NO_QUORUM')",
+      },
+    ],
+    caught: { by: 'simulation', breaks: BY_NODE, changeMembers: true, options: { clients: 1 } },
+  },
+  {
+    name: 'lost-forwarded-write-is-refused',
+    title: 'A follower refuses a write that it has forwarded, because the response is lost',
+    source,
+    edits: [
+      {
+        file: 'store/net/api/leader-call.ts',
+        find: "(effect === 'read' && kind === 'UNKNOWN_OUTCOME')",
+        replace: "kind === 'UNKNOWN_OUTCOME'",
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'lab/sim/etcd-refusals.test.ts',
+      name: 'a forwarded LeaseGrant > has an unknown outcome if its response is lost',
+    },
+  },
+  {
     name: 'unanswered-grant-is-refused',
     title: 'The client reports a definite error for the grant of a lease that got no response',
     source,

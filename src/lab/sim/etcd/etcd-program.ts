@@ -38,6 +38,8 @@ const DEFINITE = [etcdError('noLeader'), etcdError('tooManyRequests'), etcdError
 /** A node answers with these only if it has a bug, or if it misjudges a valid request. */
 const NEVER: readonly number[] = [CODES.invalid, CODES.denied, CODES.unimplemented, CODES.unauthenticated];
 
+export const isDefiniteEtcdError = ({ message }: EtcdError): boolean => DEFINITE.includes(message);
+
 /**
  * A program for etcd, which writes, reads, watches and takes a lock. It checks each response against the reference model. After
  * `finish`, it repeats each task until it succeeds, and waits for its watch.
@@ -119,7 +121,7 @@ export class EtcdProgram {
     const [value, floor] = [`${this.machine.name}.${this.#values}`, this.#floor];
     const written = await this.#call('Put', { key: Buffer.from(this.#pick(DATA_KEYS)), value: Buffer.from(value) });
     if (written instanceof EtcdError) {
-      if (DEFINITE.includes(written.message)) this.#neverWritten.push(value);
+      if (isDefiniteEtcdError(written)) this.#neverWritten.push(value);
       return false;
     }
     const revision = revisionOf(written);

@@ -82,20 +82,24 @@ export class SimMemberChangeInjector {
     }
     const request = { node: leader, life: leader.life };
     this.#unanswered.add(request);
-    leader.enter(leader.life, () =>
-      leader.replica?.members.change({
+    leader.enter(leader.life, () => {
+      const { replica } = leader;
+      if (replica === null) return;
+      const noteOutcome = this.#cluster.referee.membership.refusals.requested(change, replica.coreStatus());
+      replica.members.change({
         change,
         isForced,
         deadline: asMillis(leader.clock.now() + TIMEOUT_MS),
         done: (outcome) => {
           this.#unanswered.delete(request);
+          noteOutcome(outcome);
           if (outcome.ok && change.type === 'remove') this.#removed = change.id;
           const word = outcome.ok ? 'done' : (outcome.refusal?.reason ?? outcome.error);
           this.#note('operator', `${change.type} ${change.id}: ${word}`);
           const isOpen = !outcome.ok && (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');
           if (isOpen && outcome.error !== 'UNKNOWN_OUTCOME') again();
         },
-      }),
-    );
+      });
+    });
   }
 }
