@@ -51,7 +51,11 @@ async function runOnLocalNode() {
   const env = { ...process.env, RAFTKV_LAUNCHER_PID: String(process.pid) };
   const child = spawn(node, [file, ...process.argv.slice(2)], { stdio: 'inherit', env });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
-  child.on('exit', (code, signal) => (signal ? process.kill(process.pid, 'SIGKILL') : process.exit(code ?? 1)));
+  child.on('exit', (code, signal) => {
+    if (signal) process.kill(process.pid, 'SIGKILL');
+    // The first process of a container survives its own signal.
+    process.exit(code ?? 1);
+  });
 }
 
 function isNewEnough(version) {

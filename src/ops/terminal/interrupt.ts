@@ -1,3 +1,5 @@
+import { constants } from 'node:os';
+
 /** Handles Ctrl-C during a command: the first one cancels it, so that it can report what is known; the second one kills it. */
 export interface InterruptHandler {
   readonly signal: AbortSignal;
@@ -35,6 +37,8 @@ export function explainOnInterrupt(explain: () => void): Disposable {
     done();
     explain();
     process.kill(process.pid, signal);
+    // The first process of a container ignores a signal for which it has no handler.
+    process.exit(128 + constants.signals[signal]);
   });
   return { [Symbol.dispose]: done };
 }

@@ -161,6 +161,7 @@ it.each([
     if (args[1] !== method) return original.apply(this, args);
     spy.mockRestore();
     using kill = vi.spyOn(process, 'kill').mockReturnValue(true);
+    using _exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
     listen.mock.calls.findLast(([event]) => event === 'SIGINT')?.[1]('SIGINT');
     await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
     throw new Error('the process has ended');

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { installInterruptHandler } from '../../../src/ops/terminal/interrupt.ts';
+import { explainOnInterrupt, installInterruptHandler } from '../../../src/ops/terminal/interrupt.ts';
 
 it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(5_000);
@@ -16,5 +16,15 @@ it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
   expect(exit).not.toHaveBeenCalled();
   now.mockReturnValue(5_300);
   process.emit('SIGINT', 'SIGINT');
+  expect(exit).toHaveBeenCalledWith(130);
+});
+
+it('ends an interrupted process that ignores its own signal, as the first process of a container does', async () => {
+  vi.spyOn(process, 'kill').mockReturnValue(true);
+  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const explained = new Promise<void>((resolve) => explainOnInterrupt(resolve));
+  process.emit('SIGINT', 'SIGINT');
+  await explained;
   expect(exit).toHaveBeenCalledWith(130);
 });
