@@ -141,14 +141,18 @@ function openStore(env: Environment): Conf<Values> {
   });
 }
 
-/** Null removes the setting. Throws a ClusterError for the file, and the error of `conf` for an invalid value. */
+/** Null removes the setting. An invalid value throws the error of `conf`. */
 function write(env: Environment, name: string, value: string | boolean | null): void {
   try {
     if (value === null) openStore(env).delete(name);
     else openStore(env).set(name, value);
   } catch (error) {
-    if (!systemErrorCodeOf(error)) throw error;
-    throw new ClusterError(`${userSettingsPath(env)} cannot be written: ${describeWriteError(error)}.`);
+    const code = systemErrorCodeOf(error);
+    if (!code) throw error;
+    const message = `${userSettingsPath(env)} cannot be written: ${describeWriteError(error)}.`;
+    // Scripts may rely on the released exit codes: 1 if a file is in the place of the folder, and otherwise 2.
+    if (code === 'ENOTDIR') throw new ClusterError(message);
+    throw new UsageError(message, { next: 'make its folder writable, and run the command again' });
   }
 }
 
@@ -190,7 +194,7 @@ async function set(
   try {
     write(invocation.io.env, name, wantsSwitch ? value === 'true' : value);
   } catch (error) {
-    if (error instanceof ClusterError) throw error;
+    if (error instanceof ClusterError || error instanceof UsageError) throw error;
     const schema = USER_SETTING_SCHEMAS[name];
     const near = 'enum' in schema ? didYouMean(value, schema.enum) : null;
     throw new UsageError(`${name} cannot be "${value}"`, { next: near ?? schema.summary });

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -113,6 +113,16 @@ it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])('blames the file i
   const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: file() } });
   expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('config.json cannot be written') });
 });
+
+it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])(
+  'ends config %s with code 2 if its folder cannot be made',
+  async (line) => {
+    const link = join(folder, 'link');
+    symlinkSync(join(folder, 'missing'), link);
+    const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: link } });
+    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining('config.json cannot be written') });
+  },
+);
 
 it.each([
   ['config', 1],

@@ -175,10 +175,11 @@ function leaderOf({ status }: NodeSelectionContext): NodeId {
   return status.leader;
 }
 
-/** If the last leader is unknown, it is most likely a node that does not answer. */
+/** If the last leader is unknown, it is most likely a node that does not answer. If none answers, none is spared. */
 function followersOfLastLeader(cluster: ClusterStatus): readonly NodeId[] {
   const last = findLastLeader(cluster);
-  return cluster.nodes.filter((node) => (last === null ? isReporting(node) : node.id !== last)).map(({ id }) => id);
+  const sparesSilent = last === null && cluster.nodes.some(isReporting);
+  return cluster.nodes.filter((node) => (sparesSilent ? isReporting(node) : node.id !== last)).map(({ id }) => id);
 }
 
 function findLastLeader({ leader, nodes, term }: ClusterStatus): NodeId | null {

@@ -12,6 +12,11 @@ import { clusterStatusOf } from './fake-cluster.ts';
 const scope: NodeSelectionContext = { status: clusterStatusOf(5, { leader: 'n2' }), marked: [], cursor: null, random: () => 0 };
 
 describe('parseNodeSet', () => {
+  it('takes all nodes for followers if none answers', () => {
+    const status = clusterStatusOf(3, { leader: null });
+    expect(parseNodeSet('followers', { ...scope, status, isForFault: true })).toEqual(['n1', 'n2', 'n3']);
+  });
+
   it.each([
     ['n2', ['n2']],
     ['2', ['n2']],
