@@ -1,6 +1,6 @@
 /** Reads backups, and the snapshots and data folders of nodes, from files, pipes and standard input. */
 import { createReadStream } from 'node:fs';
-import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BackupDescription, BackupLoader, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
@@ -46,6 +46,10 @@ async function readBackupFile<T>(
     return reader.end();
   } catch (error) {
     if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError) throw error;
+    if (systemErrorCodeOf(error) === 'EISDIR')
+      throw new UsageError(`cannot read ${path}: it is a folder without a node's log`, {
+        next: 'name a backup file, or the data folder of a stopped node, which contains the folder wal',
+      });
     if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
     const position = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
     const detail = errorMessageOf(error);

@@ -172,12 +172,13 @@ function resultOf(run: Run, lines: readonly string[], more: object = {}): Comman
 
 async function runRevert(context: CommandContext, args: Args, revert: CheckedRevert): Promise<CommandResult> {
   const [{ plan }, options] = [revert, callOptions(context, args)];
+  const warned = revert.warnings.length > 0 ? { warnings: revert.warnings } : {};
   if (args.flags.dryRun) {
     const changes = revertsOf(plan.changes).map((write) => ({ key: write.key, action: revertEffectOf(write) }));
     const rows = [...changes, ...(plan.kept ?? []).map(({ key, reason }) => ({ key, action: reason }))].map(
       ({ key, action }) => `${quoteWordIfNeeded(key)}  ${REVERT_PHRASES[action][0]}`,
     );
-    return resultOf(startRun(plan), [...rows, ...(await describeRevert(context, revert))], { changes });
+    return resultOf(startRun(plan), [...rows, ...(await describeRevert(context, revert))], { changes, ...warned });
   }
   const outcome = await execute(context, plan, options);
   const entry = 'entry' in revert ? revert.entry : undefined;
@@ -189,7 +190,7 @@ async function runRevert(context: CommandContext, args: Args, revert: CheckedRev
     ...revert.warnings,
     ...(await adviseNext(context, args, revert, outcome)),
   ];
-  return { ...resultOf(outcome, lines), ...journalUpdateOf(outcome, entry) };
+  return { ...resultOf(outcome, lines, warned), ...journalUpdateOf(outcome, entry) };
 }
 
 async function adviseNext(context: CommandContext, args: Args, revert: Revert, outcome: Outcome): Promise<readonly string[]> {

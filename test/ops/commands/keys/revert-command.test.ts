@@ -39,6 +39,12 @@ it('brings a prefix back to a revision, and only lists the changes when it is re
   expect(await type(line)).toMatchObject({ exit: 0, json: { done: 0 } });
 });
 
+it.each(['', ' --dry-run'])('warns of a name without a value, also in JSON%s', async (flag) => {
+  const { type } = await openShell();
+  const warning = expect.stringContaining('No key matches nope');
+  expect(await type(`revert nope --to 1${flag}`)).toMatchObject({ exit: 0, text: warning, json: { warnings: [warning] } });
+});
+
 it('takes back the last change of one key, whichever client made it', async () => {
   const { kv, type, stored } = await openShell();
   await kv.delete('a/1');
