@@ -212,7 +212,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
       if (value?.type === 'Buffer') return Buffer.from(value.data).toString('latin1');
       return typeof value === 'bigint' ? String(value) : value;
     });
-    expect(text.match(/.{0,80}MARK/)?.[0]).toBeUndefined();
+    // The nodes share this event loop, so a slow search could make their leader step down.
+    const markAt = text.indexOf('MARK');
+    expect(markAt, text.slice(Math.max(0, markAt - 80), markAt + 4)).toBe(-1);
     expect(await readOthers()).toEqual(before);
     expect([...Object.keys(RPC_NEEDS), 'Range', 'Put', 'DeleteRange', 'Txn'].filter((method) => !accepted.has(method))).toEqual(
       [],
