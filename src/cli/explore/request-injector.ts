@@ -283,8 +283,10 @@ export class RequestInjector {
     return compactHistory(this.#options.admin, !this.#watchesAllKeys);
   }
 
-  async #breakWatch({ node }: Call, { connection }: HeldCall): Promise<HoldVerdict> {
-    await node.applyUntil({ effect: 'cut', direction: 'replies', connection }, this.#wait(LAST_MESSAGE_MS));
+  /** The cut lasts until the connection is closed, or an event could slip through between the two. */
+  async #breakWatch({ node }: Call, held: HeldCall): Promise<HoldVerdict> {
+    const closed = this.#wait(LAST_MESSAGE_MS).then(() => node.release(held, 'close'));
+    await Promise.all([closed, node.applyUntil({ effect: 'cut', direction: 'replies', connection: held.connection }, closed)]);
     return 'close';
   }
 

@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { HoldingNode } from '../../../src/cli/explore/holding-node.ts';
 import { RequestInjector } from '../../../src/cli/explore/request-injector.ts';
 import { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { parseFaults } from '../../../src/lab/explore/faults.ts';
@@ -51,6 +52,23 @@ it('breaks a watch after an event, and compacts the history before it resumes', 
   const resumed = served.client().stream('Watch');
   resumed.send({ create_request: { key, start_revision: revision + 1 } });
   expect(await resumed.next().then(resumed.next)).toMatchObject({ canceled: true });
+});
+
+it.each(['disconnect', 'compact'])('%s lets no event through just before it closes a watch', async (kind) => {
+  const { admin, client, injector } = await inject(`${kind} at watch:k#1`);
+  const { release } = HoldingNode.prototype;
+  const spy = vi.spyOn(HoldingNode.prototype, 'release').mockImplementation(async function (this: HoldingNode, held, verdict) {
+    if (verdict === 'close') {
+      await admin.put('k', 'v');
+      await vi.waitUntil(() => injector.requests.some(({ place }) => place === 'watch-event:k'), { timeout: 20_000 });
+    }
+    return release.call(this, held, verdict);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const watch = client.stream('Watch');
+  watch.send({ create_request: { key } });
+  expect(await watch.next()).toMatchObject({ created: true });
+  await expect(watch.next()).rejects.toThrow(/dropped|ECONNRESET/);
 });
 
 it('holds a renewal past its lease, while other connections continue', async () => {
