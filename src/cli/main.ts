@@ -31,6 +31,7 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCache();
     return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, last === '--standby');
   }
+  if (process.pid === 1) process.once('SIGINT', exitUnlessHandled);
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an error.
     if (error.code === 'EPIPE') process.exit(0);
@@ -43,6 +44,11 @@ async function run(argv: readonly string[]): Promise<number> {
   };
   if (isSource || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
   return runCommandFromBundle(argv, CACHE_DIR, runWholeProgram);
+}
+
+/** The kernel does not end the first process of a container at Ctrl-C, so a command without a handler would continue. */
+function exitUnlessHandled(): void {
+  if (process.listenerCount('SIGINT') === 0) process.exit(130);
 }
 
 function hasHome(): boolean {

@@ -1,13 +1,17 @@
 /** The program as a container or a service runs it: with another user, mounted secrets, and no home folder. */
 
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
+import { asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import { createTestHome } from '../../src/cli/testing/test-home.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { BackupEncoder } from '../../src/store/storage/snapshots/backup-format.ts';
 import { needs } from '../support/programs.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
@@ -30,6 +34,30 @@ it.runIf(canBeStranger).each(['--version', 'config'])('runs %s without a home fo
   const { HOME: _, XDG_CACHE_HOME: _cache, XDG_CONFIG_HOME: _config, ...env } = process.env;
   const { stdout, stderr } = await run('unshare', [...AS_STRANGER, process.execPath, PROGRAM, command], { env });
   expect({ hasOutput: stdout !== '', stderr }).toEqual({ hasOutput: true, stderr: '' });
+});
+
+const AS_FIRST_PROCESS = ['--map-root-user', '--pid', '--kill-child'];
+const canBeFirst = spawnSync('unshare', [...AS_FIRST_PROCESS, 'true']).status === 0;
+
+it.runIf(canBeFirst)('ends a restore at Ctrl-C as the first process of a container', needs('unshare'), async () => {
+  const home = temporaryFolder();
+  const words = [...AS_FIRST_PROCESS, process.execPath, PROGRAM, 'restore', '-', '--home', home];
+  const parent = spawn('unshare', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
+  onTestFinished(() => void parent.kill('SIGKILL'));
+  const exited = once(parent, 'exit');
+  const revision = asRevision(1);
+  const encoder = new BackupEncoder(revision, asWallClockTime(1));
+  const kv = {
+    key: 'k',
+    value: randomBytes(400_000).toString('hex'),
+    createRevision: revision,
+    modRevision: revision,
+    version: 1,
+  };
+  // This does not fit into the pipe, so the write ends only when the command reads.
+  await new Promise((resolve) => parent.stdin.write(Buffer.concat([encoder.begin(), encoder.add([kv])]), resolve));
+  process.kill(-(parent.pid ?? expect.fail('unshare has not started')), 'SIGINT');
+  expect(await exited).toEqual([130, null]);
 });
 
 it('keeps no compiled code in a folder that other users can write', async () => {
