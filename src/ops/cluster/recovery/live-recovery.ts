@@ -81,9 +81,17 @@ export async function recoverLive(options: LiveOptions, survey: Survey): Promise
 
 function beforeChanges<T>(step: () => Promise<T>): Promise<T> {
   return step().catch((error: unknown) => {
-    if (error instanceof RpcError) throw new ClusterError(`${error.message} Nothing was changed.`);
+    if (error instanceof RpcError) throw new ClusterError(describeEarlyFailure(error));
     throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
   });
+}
+
+/** The members finish an interrupted run by themselves, and close their connections when they join its new cluster. */
+function describeEarlyFailure({ kind, message }: RpcError): string {
+  if (kind !== 'UNKNOWN_OUTCOME' && kind !== 'NO_QUORUM' && kind !== 'SHUTTING_DOWN') return `${message} Nothing was changed.`;
+  const advice =
+    'If an earlier run was interrupted, the members may still be finishing it. Wait a few seconds, and repeat the command.';
+  return `${message} This run has changed nothing.\n${advice}`;
 }
 
 /** The number of revisions since a restore or a recovery began the cluster. */
