@@ -28,8 +28,14 @@ export function findRestartLoops(cluster: ClusterStatus): readonly Finding[] {
   );
 }
 
-function findReportedLoop(cluster: ClusterStatus, { id, status: { restarts, uptimeMs } }: ReportingNode): Finding | null {
+/** A refill, a restore or a recovery starts a node again within its process, which resets `uptimeMs`. */
+const processAgeMs = ({ uptimeMs, wallTime = 0 }: ReportingNode['status'], { startedAt }: RestartReport): number =>
+  Math.max(uptimeMs, wallTime - startedAt);
+
+function findReportedLoop(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+  const { restarts } = status;
   if (restarts === undefined) return null;
+  const ageMs = processAgeMs(status, restarts);
   const { lastFatal, startedAt } = restarts;
   // A killed process cannot record its end, so the next start stands for it.
   const ended = restarts.runs.map((run, at) => ({ ...run, endedAt: restarts.runs[at + 1]?.startedAt ?? startedAt }));
@@ -40,13 +46,13 @@ function findReportedLoop(cluster: ClusterStatus, { id, status: { restarts, upti
   const [first] = runs;
   if (first === undefined || (runs !== crashes && runs.length < STOPS.count)) return null;
   const lengths = runs.slice(1 - CRASHES.count).map((run) => run.endedAt - run.startedAt);
-  if (uptimeMs > clamp(2 * Math.max(...lengths), MIN_STABLE_MS, MAX_STABLE_MS)) return null;
+  if (ageMs > clamp(2 * Math.max(...lengths), MIN_STABLE_MS, MAX_STABLE_MS)) return null;
   const fatal = lastFatal !== undefined && lastFatal.time >= first.startedAt ? lastFatal : undefined;
   return {
     kind: 'restarts',
     severity: 'warn',
     nodes: [id],
-    text: `${id} keeps restarting: it has ended ${runs.length} times in the last ${formatAge(startedAt - first.endedAt + uptimeMs)}.`,
+    text: `${id} keeps restarting: it has ended ${runs.length} times in the last ${formatAge(startedAt - first.endedAt + ageMs)}.`,
     evidence: [
       ...describeEnds(runs),
       ...(fatal === undefined ? [] : [`Its last fatal error: ${withoutLossAdvice(fatal.error)}`]),
@@ -110,9 +116,9 @@ function adviseOn(
 /** Sentences about the fatal errors of the last day, which a node has recovered from. */
 export function describeFatalErrors(cluster: ClusterStatus): readonly string[] {
   return cluster.nodes.filter(isReporting).flatMap((node) => {
-    const { restarts, uptimeMs } = node.status;
+    const { restarts } = node.status;
     if (restarts === undefined || findReportedLoop(cluster, node) !== null) return [];
-    return describeFatalError(node.id, restarts, restarts.startedAt + uptimeMs);
+    return describeFatalError(node.id, restarts, restarts.startedAt + processAgeMs(node.status, restarts));
   });
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
-import { describeFatalErrors } from '../../../../src/ops/explain/diagnosis/restarts.ts';
+import { describeFatalErrors, findRestartLoops } from '../../../../src/ops/explain/diagnosis/restarts.ts';
 import type { EndedRun, MemberStatus, PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
@@ -69,6 +69,18 @@ it.each<readonly [string, ClusterStatus]>([
 it('warns of a filling disk before it forbids a stop', () => {
   expect(examine(withN3(space(4e7)))).toMatchObject([{ kind: 'disk-low' }]);
   expect(canStop(withN3(space(4e7)), 'n2')).toBe(true);
+});
+
+it('does not bring back an old loop after a live restore has reset the uptime', () => {
+  const looping = restarted(['killed', 'killed', 'killed']);
+  expect(findRestartLoops(withN3({ wallTime: 14_000 }, looping))).toHaveLength(1);
+  expect(findRestartLoops(withN3({ wallTime: 200_000 }, looping))).toEqual([]);
+});
+
+it('dates a fatal error correctly after a live restore has reset the uptime', () => {
+  expect(describeFatalErrors(withN3({ wallTime: 40_001 }, restarted(['failed'])))).toEqual([
+    'n3 exited with a fatal error 40s ago: EIO',
+  ]);
 });
 
 it('mentions a single fatal error', () => {
