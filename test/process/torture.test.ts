@@ -22,6 +22,7 @@ import { RUNS_FULL_SEARCHES, searchSize } from '../support/search-size.ts';
 import { runCommand } from './run-command.ts';
 
 const PROGRAM = resolve(import.meta.dirname, '../../bin/raftkv-tui.js');
+const WRONG_VALUE = 'something else';
 
 let folder = '';
 let child: ChildProcess | null = null;
@@ -110,13 +111,18 @@ describe('torture', () => {
   it.runIf(RUNS_FULL_SEARCHES)('detects an acknowledged write that never happened', async () => {
     const cluster = await startTortureCluster(folder, 3, 4);
     const records = await TortureResultWriter.open(folder);
+    // A wrong value that is overwritten before any read leaves no trace, so the puts go wrong until one has been read.
+    let isRead = false;
     try {
       const result = await new TortureRun({
         driver: cluster.driver,
         connect: cluster.connect,
-        clients: cluster.clients.map(forgetful),
+        clients: cluster.clients.map((kv) => withWrongPuts(kv, () => !isRead)),
         options: { seed: 1, seconds: 1, kinds: ['transfer'], perSecond: 200, minPerSecond: 10 },
-        onOperation: (operation) => records.add(operation),
+        onOperation: (operation) => {
+          isRead ||= JSON.stringify(operation).includes(WRONG_VALUE);
+          records.add(operation);
+        },
         onProgress: () => {},
         signal: new AbortController().signal,
       }).run();
@@ -221,14 +227,12 @@ function withLongLeases(kv: KvClient): KvClient {
   );
 }
 
-/** Every tenth put is acknowledged, but something else is written. */
-function forgetful(kv: KvClient): KvClient {
-  let puts = 0;
+/** A wrong put is acknowledged, but another value is written. */
+function withWrongPuts(kv: KvClient, isWrong: () => boolean): KvClient {
   return kv.wrap((call) =>
     dispatch(
       {
-        'kv.put': (params, options) =>
-          call('kv.put', ++puts % 10 === 0 ? { ...params, value: 'something else' } : params, options),
+        'kv.put': (params, options) => call('kv.put', isWrong() ? { ...params, value: WRONG_VALUE } : params, options),
       },
       call,
     ),
