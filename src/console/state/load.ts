@@ -25,11 +25,12 @@ export const isStoreNewer = ({ status }: State, revision: number): boolean =>
 
 export const describeReadError = (error: unknown): string => commandResultFromError(error, false).lines[0] ?? 'The read failed.';
 
-export function load<T>(state: State, into: Slot<Loading>, task: Task<T>): State {
+/** The task must only read. */
+export function load<T>(state: State, into: Slot<Loading>, task: Omit<Task<T>, 'changes'>): State {
   const id = state.nextId;
   const done = (later: State, result: T): State =>
     into.get(later).loading === id ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result) : later;
-  return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, done });
+  return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, changes: 'nothing', done });
 }
 
 export interface ReadFailure {

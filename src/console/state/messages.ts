@@ -93,8 +93,8 @@ export interface Task<T = unknown> {
   readonly name: string;
   /** Under steady load, the result waits for the next frame. */
   readonly isBackground?: boolean;
-  /** Whether `run` or `done` may change more than the screen. */
-  readonly changes?: 'at-once' | 'when-done';
+  /** Whether `run` (at once) or `done` may change more than the screen. Such a change waits while its key may be typed text. */
+  readonly changes: 'nothing' | 'at-once' | 'when-done';
   run(context: TaskContext): Promise<T>;
   done(state: State, result: T): State;
 }

@@ -81,6 +81,7 @@ export function editLink(before: State, change: (rule: LinkImpairment) => Partia
     const edit = { ...link, rule: { ...rule, ...change(rule) }, fault, sentAt: null };
     return startTask(linkCursor.set({ ...state, flash: null }, { edit }), {
       name: 'link-edit',
+      changes: 'when-done',
       run: () => new Promise((resolve) => setTimeout(resolve, EDIT_MS).unref()),
       done: (later) => (draftOf(later) === edit ? sendDraft(later) : later),
     });
