@@ -45,7 +45,7 @@ export interface StateOptions
       State,
       'size' | 'status' | 'capabilities' | 'ownsNodes' | 'replay' | 'writable' | 'theme' | 'history' | 'now' | 'wall'
     >,
-    Partial<Pick<State, 'clusterFlags' | 'pinned' | 'torture' | 'keymap' | 'metrics' | 'predictions'>> {}
+    Partial<Pick<State, 'clusterFlags' | 'pinned' | 'torture' | 'keymap' | 'isColonRequired' | 'metrics' | 'predictions'>> {}
 
 export function createState(panes: Registry, start: StateOptions): State {
   const { keymap = panes.keymap, pinned = null } = start;
@@ -55,6 +55,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     predictions: NO_PREDICTIONS,
     torture: null,
     clusterFlags: {},
+    isColonRequired: false,
     ...start,
     status: toShownStatus(start.status),
     pinned,

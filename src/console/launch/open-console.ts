@@ -135,6 +135,7 @@ export async function runFullScreenConsole(
     theme: flags.theme ?? THEME_NAMES.find((name) => name === settings.theme) ?? 'auto',
     noColor: !globals.color,
     mouse: settings.mouse ?? true,
+    isColonRequired: settings.isColonRequired ?? false,
     keys: buildKeymap(settings.keys),
     clusterFlags: globals.clusterFlags,
     historyFile: shellHistoryPath(io.env),

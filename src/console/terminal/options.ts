@@ -18,6 +18,7 @@ export interface ConsoleOptions {
   readonly noColor: boolean;
   /** False leaves the mouse to the terminal, which then selects text. */
   readonly mouse?: boolean;
+  readonly isColonRequired?: boolean;
   /** The user's key bindings, and the problems found in the user's settings for them. */
   readonly keys?: { readonly keymap: Keymap; readonly problems: readonly string[] };
   /** File in which the console stores the history of typed commands; null keeps it in memory. */

@@ -119,6 +119,7 @@ class Session {
       writable: options.writable !== false && options.torture === undefined,
       torture: options.torture === undefined ? null : { progress: null, end: null },
       theme: options.theme,
+      isColonRequired: options.isColonRequired ?? false,
       clusterFlags: options.clusterFlags ?? {},
       ...(options.keys === undefined ? {} : { keymap: options.keys.keymap }),
       ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, predictions: options.replay.predictions }),

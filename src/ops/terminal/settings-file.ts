@@ -12,6 +12,7 @@ export interface UserSettings {
   readonly theme?: string;
   readonly ascii?: boolean;
   readonly mouse?: boolean;
+  readonly isColonRequired?: boolean;
   readonly cluster?: string;
   readonly home?: string;
   readonly lang?: string;
@@ -30,6 +31,11 @@ export const USER_SETTING_SCHEMAS = {
   theme: { type: 'string', enum: [...THEME_NAMES], summary: `colours of the console: ${THEME_NAMES.join(', ')}` },
   ascii: { type: 'boolean', summary: 'draw with ASCII characters only: true or false' },
   mouse: { type: 'boolean', summary: 'true (default): clicks select tabs and rows; false: the terminal selects text' },
+  colon: {
+    type: 'string',
+    enum: ['optional', 'required'],
+    summary: 'optional (default) or required: commands in the console need their colon, and every key acts at once',
+  },
   lang: {
     type: 'string',
     enum: [...LESSON_LANGUAGES],
@@ -118,6 +124,7 @@ export function readUserSettings(env: Environment): UserSettings {
     ...defined({ theme, cluster, home, lang }),
     ...(readOnly === undefined ? {} : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
     ...(found.get('mouse') === false ? { mouse: false } : {}),
+    ...(text('colon') === 'required' ? { isColonRequired: true } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),
     ...(wrong === undefined ? {} : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
     ...(found.get('read-only') === true && {
