@@ -40,6 +40,18 @@ groups:
         expr: raftkv_halted == 1
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has stopped serving because of its disk. Run doctor before you restart it."}
+      - alert: RaftkvNotReady
+        expr: >-
+          raftkv_ready == 0 unless raftkv_halted == 1 unless raftkv_diverged == 1
+          unless on (job) max by (job) (etcd_server_has_leader) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot serve clients. Its page /readyz gives the reason."}
+      - alert: RaftkvDiskHangs
+        expr: raftkv_disk_wait_seconds > 5
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Writes to the log of {{ $labels.instance }} wait over 5 s for its disk."}
       - alert: RaftkvPeerUnreachable
         expr: raftkv_peer_up == 0
         for: 2m

@@ -124,6 +124,7 @@ export const LIMITS = {
   inflightBytes: INFLIGHT_BYTES,
   /** Maximum size in bytes of one append message to a follower that lags by more than `uncommittedEntries` entries. */
   catchUpBytes: 64 * 1_024,
+  /** On a long, wide link, this window grows up to `inflightBytes`. */
   inflightCatchUpBytes: 512 * 1_024,
   /**
    * Initial limit of unacknowledged bytes sent to a lagging follower. The limit then grows with the bytes that the
@@ -278,9 +279,11 @@ export const LIMITS = {
   snapshotFrameBytes: 2 * SNAPSHOT_CHUNK_BYTES + (MAX_JSON_BYTES_PER_UNIT / 2) * TRANSACTION_READ_BYTES + SYNTAX_BYTES,
   /** Maximum size in bytes of a snapshot that a node accepts from another member; a larger one is refused. */
   snapshotBytes: 64 * 1_024 * 1_024 * 1_024,
-  /** Snapshot data in one message. A heartbeat may have to wait for `inflightPieces` of them. */
+  /** Snapshot data in one message. A heartbeat may have to wait for all pieces in flight. */
   snapshotPieceBytes: 64 * 1_024,
   inflightPieces: 4,
+  /** The window grows up to this on a long, wide link. Followers of every release drop pieces when 64 wait for their disk. */
+  maxInflightPieces: 60,
 
   // The limits from this line on apply to log files and their records.
   segmentBytes: 16 * 1_024 * 1_024,

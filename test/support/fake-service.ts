@@ -117,6 +117,10 @@ export class FakeService implements NodeKvService, NodeAdminService {
     return this.machine;
   }
 
+  lagError(): RpcError | null {
+    return null;
+  }
+
   stuckError(): RpcError | null {
     return null;
   }

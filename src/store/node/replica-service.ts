@@ -24,6 +24,7 @@ import type { MembershipChange } from '../raft/members/change.ts';
 import type { LinearizableReadMode } from '../raft/messages.ts';
 import type { GrowthGuard } from '../replica/growth-guard.ts';
 import { describeHalt } from '../replica/halt.ts';
+import { describeCatchUp } from '../replica/lag-timer.ts';
 import type { LeaseRenewalResult } from '../replica/lease-keeper.ts';
 import { formatRaftLogRow } from '../replica/log-row.ts';
 import type { MembershipChangeOutcome } from '../replica/membership.ts';
@@ -110,6 +111,7 @@ export function replicaStatus(
     ...(replica.stateExchange.divergence === null ? {} : { divergence: replica.stateExchange.divergence }),
     ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
     ...(replica.isStuck && { isStuck: true }),
+    ...(replica.isCatchingUp && core.leader !== null && { isCatchingUp: true }),
     queues: replica.gauges.queues(),
     ...(replica.gauges.isSnapshotOverdue && { isSnapshotOverdue: true }),
     ...(diskMs < MIN_REPORTED_WAIT_MS ? {} : { diskWaitMs: Math.round(diskMs) }),
@@ -167,8 +169,8 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
         else reject(this.#refusal(outcome.error));
       };
       const { replica } = this.#options;
-      // A stuck follower would wait for the read's index until the deadline.
-      replica.read(this.#deadline(deadlineMs), done, replica.isStuck ? 'leader' : path);
+      // A stuck or lagging follower would wait for the read's index until the deadline.
+      replica.read(this.#deadline(deadlineMs), done, replica.isStuck || replica.isLagging ? 'leader' : path);
     });
   }
 
@@ -247,6 +249,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   stuckError(): RpcError | null {
     const { id, replica } = this.#options;
     return replica.isStuck ? new RpcError('NO_QUORUM', { detail: `${describeStuck(id)}.` }) : null;
+  }
+
+  lagError(): RpcError | null {
+    const { id, replica } = this.#options;
+    return replica.isLagging ? new RpcError('NO_QUORUM', { detail: `${describeCatchUp(id)}.` }) : null;
   }
 
   status(): MemberStatus {

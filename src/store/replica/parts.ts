@@ -11,6 +11,7 @@ import { EntryGate } from './entry-gate.ts';
 import { allTakeHistory } from './feature-use.ts';
 import { FullDiskHandler } from './full-disk-handler.ts';
 import { ReplicaGauges } from './gauges.ts';
+import { LagTimer } from './lag-timer.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { ReplicaMembership } from './membership.ts';
 import type { ReplicaOptions } from './options.ts';
@@ -48,6 +49,7 @@ export interface ReplicaParts {
   readonly snapshotter: Snapshotter;
   readonly fullDisk: FullDiskHandler;
   readonly stuckTimer: StuckTimer;
+  readonly lagTimer: LagTimer;
   readonly gauges: ReplicaGauges;
 }
 
@@ -135,6 +137,7 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     snapshotter,
     fullDisk,
     stuckTimer: new StuckTimer(electionMs),
+    lagTimer: new LagTimer(),
     gauges,
   };
 }

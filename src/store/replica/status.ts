@@ -44,7 +44,7 @@ export function problemSignature(status: MemberStatus): string {
       link.failedStart?.text,
     ]),
     [status.fileCheck?.damaged, links.map((link) => link.answer)],
-    [status.halted?.cause, status.outdatedDisk, status.life, status.isStuck],
+    [status.halted?.cause, status.outdatedDisk, status.life, status.isStuck, status.isCatchingUp],
     [status.connections?.hasRefusedLately, status.watches?.hasRefusedLately],
   ]);
 }

@@ -21,6 +21,7 @@ export class StuckTimer {
   #leaderCommitIndex = 0;
   #appliedIndex = 0;
   #heardAt = 0;
+  #heardForMs = 0;
   /** Null while the member is not behind. */
   #waitedMs: number | null = null;
 
@@ -32,12 +33,27 @@ export class StuckTimer {
     return (this.#waitedMs ?? 0) >= STUCK_AFTER_MS;
   }
 
+  get hasHeardLeader(): boolean {
+    return this.#leaderTerm > 0;
+  }
+
+  get leaderCommitIndex(): number {
+    return this.#leaderCommitIndex;
+  }
+
+  /** A clock that runs only while a leader is heard. */
+  get heardForMs(): number {
+    return this.#heardForMs;
+  }
+
   onAppendRequest({ commit, term }: Pick<AppendRequest, 'commit' | 'term'>, now: Millis): void {
     if (term < this.#leaderTerm) return;
     // After disks have gone back in time, a new leader may never reach the commit index of the old one.
     if (term > this.#leaderTerm || commit > this.#leaderCommitIndex) this.#leaderCommitIndex = commit;
     this.#leaderTerm = term;
-    if (this.#waitedMs !== null) this.#waitedMs += Math.min(now - this.#heardAt, this.#electionMs);
+    const passedMs = Math.min(now - this.#heardAt, this.#electionMs);
+    this.#heardForMs += passedMs;
+    if (this.#waitedMs !== null) this.#waitedMs += passedMs;
     this.#heardAt = now;
   }
 

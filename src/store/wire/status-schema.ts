@@ -205,6 +205,10 @@ const problemFields = () => ({
     .boolean()
     .optional()
     .describe("Only while the node has been behind its leader's commit index for 5 s without advancing."),
+  isCatchingUp: z
+    .boolean()
+    .optional()
+    .describe('Only while a follower that is not stuck has not caught up since its start, or lacks what was committed 5 s ago.'),
   snapshotFailure: z
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()

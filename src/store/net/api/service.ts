@@ -91,6 +91,8 @@ export interface NodeKvService {
   servingError(): RpcError | null;
   /** Returns the error for calls that would wait for this node to apply entries, if it is stuck; null if it is not. */
   stuckError(): RpcError | null;
+  /** The same for a node whose log is seconds behind. It may still advance, so watches and waits for locks continue. */
+  lagError(): RpcError | null;
   status(): MemberStatus;
   /** Costs far less than `status`. Every client asks for it repeatedly while there is no leader. */
   role(): MemberRole;

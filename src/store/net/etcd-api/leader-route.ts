@@ -120,7 +120,7 @@ export class LeaderRoute {
     const { code, response } = parseRpcResult('etcd.call', result);
     if (code !== 0) throw new EtcdError(code, response);
     const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
-    // As in etcd, this node's next serializable read sees the write. If the node is cut off or stuck, the write still happened.
+    // As in etcd, this node's next serializable read sees the write. If the node is cut off or behind, the write still happened.
     const isApplied = (): boolean => method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
     if (effect === 'write' && !isApplied()) await this.#awaitApplied(isApplied, deadlineMs);
     return decoded;
@@ -130,7 +130,7 @@ export class LeaderRoute {
   async #awaitApplied(isApplied: () => boolean, deadlineMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancelPoll = this.#clock.every(LIMITS.heartbeatMs, () => {
-      if (isApplied() || this.#service.stuckError() !== null) resolve();
+      if (isApplied() || (this.#service.stuckError() ?? this.#service.lagError()) !== null) resolve();
     });
     this.catchUp(deadlineMs).then(resolve, () => resolve());
     await promise;

@@ -89,8 +89,11 @@ export class OpenCalls {
   }
 
   /** Waits until the node has caught up, or has turned out to be unable to. Resolves with false if it is still starting. */
-  async waitForStart(timeoutMs: number): Promise<boolean> {
-    const hasStarted = (): boolean => this.hasCaughtUp || this.#isUnavailable;
+  async waitForStart(method: MethodName, timeoutMs: number): Promise<boolean> {
+    // A lagging node does not refuse watches, and a new one would get old events.
+    const sendsEvents = method === 'Watch' || method === 'Observe';
+    const hasStarted = (): boolean =>
+      this.hasCaughtUp || this.#isUnavailable || (!sendsEvents && this.#service.lagError() !== null);
     await poll(() => hasStarted() || this.#isStopping, { clock: this.#clock, timeoutMs });
     return hasStarted();
   }
@@ -101,7 +104,7 @@ export class OpenCalls {
    * also on other nodes.
    */
   async admitStream(method: MethodName): Promise<void> {
-    if (!(await this.waitForStart(LEADERLESS_MS)))
+    if (!(await this.waitForStart(method, LEADERLESS_MS)))
       throw ownError('unavailable', 'this node is starting, and has not caught up with a leader');
     const error = findUnavailable(this.#service, method);
     if (error === null) return;

@@ -7,6 +7,7 @@ import { RpcError } from '../../../base/errors.ts';
 import { OVERLOAD_CAUSES, OVERLOADS, type OverloadCause } from '../../../base/overloads.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
 import { isPeerSilent, type MemberStatus } from '../../replica/status.ts';
+import { describeNodeUnreadiness } from './readiness.ts';
 
 /** Histogram buckets for the duration of disk syncs, in seconds: 1 ms to 8 s, as in etcd. */
 const SYNC_BUCKETS = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);
@@ -111,6 +112,16 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     name: 'raftkv_halted',
     help: '1 once the node has stopped serving because its files are gone, or its disk is outdated or conflicts with the leader.',
     read: ({ halted }) => Number(halted !== undefined),
+  },
+  {
+    name: 'raftkv_ready',
+    help: '1 while the node passes /readyz.',
+    read: (status) => Number(describeNodeUnreadiness(status) === null),
+  },
+  {
+    name: 'raftkv_disk_wait_seconds',
+    help: 'How long a write to the log has waited for the disk; 0 if under a second.',
+    read: ({ diskWaitMs = 0 }) => diskWaitMs / 1_000,
   },
   {
     name: 'raftkv_repairing',

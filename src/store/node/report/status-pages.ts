@@ -1,31 +1,14 @@
 /** The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and `/metrics`. */
 import { createJsonHttpPage, createTextHttpPage, type HttpPage, type HttpPageHandler } from '../../net/http-pages.ts';
-import { findWithdrawal } from '../../replica/not-serving.ts';
 import type { MemberStatus } from '../../replica/status.ts';
-import { describeStuck } from '../../replica/stuck-timer.ts';
 import type { NodeMetrics } from './metrics.ts';
-
-/** Maximum number of committed but unapplied entries with which a node still counts as ready. */
-const MAX_APPLY_BACKLOG = 5_000;
+import { describeNodeUnreadiness } from './readiness.ts';
 
 export interface StatusPageOptions {
   readonly version: string;
   readonly status: () => MemberStatus;
   readonly metrics: () => Promise<NodeMetrics>;
   readonly openMetrics: boolean;
-}
-
-/** Why the node cannot answer linearizable reads now; null when it can. */
-export function describeNodeUnreadiness(status: MemberStatus): string | null {
-  const { appliedIndex, commitIndex, leader, repairing, waitsFor } = status;
-  if (waitsFor !== undefined) return waitsFor;
-  const withdrawal = findWithdrawal(status);
-  if (withdrawal !== null) return withdrawal.detail;
-  if (leader === null) return 'the node knows no leader';
-  if (repairing) return 'the node is restoring lost log entries from the leader';
-  if (status.isStuck === true) return describeStuck(status.id);
-  const backlog = commitIndex - appliedIndex;
-  return backlog > MAX_APPLY_BACKLOG ? `the node has not yet applied ${backlog} committed entries` : null;
 }
 
 export function createNodeHttpStatusPages({ version, status, metrics, openMetrics }: StatusPageOptions): HttpPageHandler {

@@ -142,6 +142,8 @@ export interface MemberStatus {
   readonly commitWaitMs?: number | undefined;
   /** Only while the node has been behind its leader's commit index for 5 s without advancing. */
   readonly isStuck?: boolean | undefined;
+  /** Only while a follower that is not stuck has not caught up since its start, or lacks what was committed 5 s ago. */
+  readonly isCatchingUp?: boolean | undefined;
   /** The last error of a snapshot, and the number of errors since one succeeded. */
   readonly snapshotFailure?: {
     readonly error: string;

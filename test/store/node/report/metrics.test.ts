@@ -36,6 +36,8 @@ const CASES: Readonly<Record<string, Case>> = {
   RaftkvQuotaNearlyFull: { status: { dataBytes: 90, quotaBytes: 100 } },
   RaftkvDiverged: { status: { divergence: { index: asLogIndex(1), from: [n2], stopped: true } } },
   RaftkvHalted: { status: { halted: { cause: 'files-removed', detail: '' } } },
+  RaftkvNotReady: { status: { isCatchingUp: true } },
+  RaftkvDiskHangs: { status: { diskWaitMs: 9_000 } },
   RaftkvPeerUnreachable: { status: { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0, silentMs: 9_000 }] } },
   RaftkvLeaderFlaps: {
     work: (metrics) => metrics.observeRaftEvent({ type: 'role', role: 'follower', term: asTerm(2), leader: n2, reason: '' }),
