@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId } from '../../../src/base/brand.ts';
+import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
 import {
   type NodeSelectionContext,
@@ -7,6 +7,7 @@ import {
   parsePartitionGroups,
   parseSingleNodeId,
 } from '../../../src/ops/commands/node-set.ts';
+import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 import { clusterStatusOf } from './fake-cluster.ts';
 
 const scope: NodeSelectionContext = { status: clusterStatusOf(5, { leader: 'n2' }), marked: [], cursor: null, random: () => 0 };
@@ -18,10 +19,22 @@ describe('parseNodeSet', () => {
   });
 
   it.each([
+    ['has stepped down', { term: asTerm(1), votedFor: asNodeId('n1') }, ['n2', 'n3']],
+    ['has campaigned since', { term: asTerm(2), votedFor: asNodeId('n1') }, ['n2', 'n3']],
+    ['has learned of a later term', { term: asTerm(2), votedFor: null }, ['n2', 'n3']],
+    ['had voted for the leader n2', { term: asTerm(1), votedFor: asNodeId('n2') }, ['n1', 'n3']],
+  ])('does not take the only node that answers for all followers, if it %s', (_, own, followers) => {
+    let status = withNode(fakeClusterStatus(3), 'n1', {}, { ...own, role: 'pre-candidate', leader: null });
+    for (const id of ['n2', 'n3']) status = withNode(status, id, { state: 'paused' }, null);
+    expect(parseNodeSet('followers', { ...scope, status: { ...status, leader: null }, isForFault: true })).toEqual(followers);
+  });
+
+  it.each([
     ['n2', ['n2']],
     ['2', ['n2']],
     ['n3,n1,n3', ['n1', 'n3']],
     ['n1, 4', ['n1', 'n4']],
+    ['n4 n5', ['n4', 'n5']],
     ['leader', ['n2']],
     ['followers', ['n1', 'n3', 'n4', 'n5']],
     ['!leader', ['n1', 'n3', 'n4', 'n5']],
