@@ -1,4 +1,7 @@
-/** Repeats each recipe of the client's guide on one client, as a service would, and checks that it leaves nothing behind. */
+/**
+ * Repeats each recipe of the client's guide on one client, as a service would, and checks that it leaves nothing behind.
+ * test/process/guide-blocks.test.ts runs them with their own imports.
+ */
 import { compileFunction } from 'node:vm';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -33,7 +36,13 @@ it.each(RECIPES.map((code) => [code.split('\n')[0], code]))(
     const { dial, endpoints, runtime } = clientMachine(cluster);
     const client = new RaftKvClient({ dial, endpoints, runtime, token: SIM_TOKENS.client });
     const isWatch = code.includes('client.watch(');
-    const scope = { client, hasRetry, setTimeout: stop, console: { log: isWatch ? stop : ignore, error: ignore } };
+    const scope = {
+      client,
+      hasRetry,
+      process: { once: ignore },
+      setTimeout: stop,
+      console: { log: isWatch ? stop : ignore, error: ignore },
+    };
     const recipe = compileFunction(`return (async () => {${code}\n})();`, Object.keys(scope));
     const repeat = async (): Promise<void> => {
       await client.put('user:ann', '');
