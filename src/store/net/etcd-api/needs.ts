@@ -53,5 +53,6 @@ export const ETCD_NEEDS: { readonly [M in MethodName]?: (request: RequestOf<M>) 
   Status: nothing,
   Alarm: nothing,
   AuthStatus: nothing,
+  RoleList: nothing,
   Authenticate: nothing,
 };

@@ -104,6 +104,11 @@ describe('one gRPC connection', () => {
     expect(await nodes.client().call('AuthStatus', {})).toMatchObject({ enabled: !noLogin, authRevision: 1 });
   });
 
+  it('lists no roles, since clients test their connection with that call', async () => {
+    await using nodes = await new EtcdNodes().start(1);
+    expect(await nodes.client().call('RoleList', {})).toMatchObject({ roles: [] });
+  });
+
   it('takes messages in pieces or compressed, and refuses malformed calls', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const session = openSession(nodes);
