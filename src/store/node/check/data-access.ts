@@ -93,7 +93,9 @@ async function findMissingRight({ level, mode, path }: Need, found: Stats, folde
   const { dataDir, exists, otherUser } = folder;
   const user = otherUser ?? process.getuid?.();
   const denial = `may not use ${path}: it belongs to user ${found.uid} and has mode ${(found.mode & 0o777).toString(8)}`;
-  const give = `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`;
+  const give = exists
+    ? `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`
+    : `create the data folder as root (install -d -m 700 -o ${user} ${quoteForPosixShell(dataDir)}), or, in a container, give the host's folder that is mounted at ${quoteForPosixShell(path)} to user ${user} (chown)`;
   const code = await access(path, mode).then(() => null, systemErrorCodeOf);
   if (code === 'EROFS') return { level, text: `${path} is on a read-only file system`, remedy: 'make that file system writable' };
   if (code === 'EACCES') return { level, text: `user ${user} ${denial}`, remedy: give };
