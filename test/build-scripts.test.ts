@@ -29,6 +29,19 @@ describe('on Windows', () => {
     expect(runScript('prepare', variables)).toMatchObject({ status: 0, stdout: 'npm run build -- --noCheck\n' });
   });
 
+  it.each([
+    ['links', ''],
+    ['copies', "fs.linkSync = () => fs.statSync('unsupported'); process.getBuiltinModule('module').syncBuiltinESMExports();"],
+  ])('npm ci %s node.exe to where npx finds it before the batch file, in place of an older one', (version, breakLinks) => {
+    for (const folder of ['node/bin', '.bin']) mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
+    rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
+    writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
+    const variables = { npm_command: 'ci', npm_execpath: join(clone, 'npm-cli.js'), npm_config_local_prefix: clone };
+    const preload = `data:text/javascript,import fs from 'node:fs'; ${breakLinks}`;
+    expect(runScript('prepare', variables, ['--import', preload])).toMatchObject({ status: 0 });
+    expect(readFileSync(join(clone, 'node_modules/.bin/node.exe'), 'utf8')).toBe(version);
+  });
+
   it('an installation that cannot start npm says so', () => {
     expect(runScript('prepare')).toMatchObject({ status: 1, stderr: expect.stringContaining('cannot start npm') });
   });

@@ -2,6 +2,7 @@
 
 import { formatLine } from '../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../base/text/suggest.ts';
+import { USER_SHELL } from '../base/text/user-shell.ts';
 import { listClusterNames } from '../ops/cluster/files/directory.ts';
 import { defaultClustersHome } from '../ops/cluster/files/home.ts';
 import { expandHome } from '../ops/commands/typed-path.ts';
@@ -22,7 +23,7 @@ export async function findSettingWarning(
   if (name === 'home' && expandHome(value) !== value)
     return `~ is not expanded in this setting. To use your home folder: ${setLine(name, expandHome(value))}`;
   if (name === 'home' && io.env['RAFTKV_HOME'])
-    return '$RAFTKV_HOME overrides this setting. To use the setting: unset RAFTKV_HOME';
+    return `$RAFTKV_HOME overrides this setting. To use the setting: ${USER_SHELL.unsetVariables(['RAFTKV_HOME']).replace(/;$/, '')}`;
   if (name !== 'read-only' && name !== 'cluster') return null;
   const known = await listLocalClusters(globals);
   const names = value.split(',');

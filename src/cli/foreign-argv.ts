@@ -1,5 +1,6 @@
 /** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
 
+import { USER_SHELL } from '../base/text/user-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { formatCommand } from '../ops/commands/advised-command.ts';
 import { listFlags } from '../ops/commands/flag.ts';
@@ -26,7 +27,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
   const target = argvTargetOf(readArgvPosition(argv).given);
   if (argv[0] === 'watch' && argv.indexOf('--') > 1)
     throw new UsageError('watch cannot run a program', {
-      next: `use a pipe: ${formatCommand(target, 'watch KEY')} | while read -r change; do COMMAND; done`,
+      next: `use a pipe: ${formatCommand(target, 'watch KEY')} | ${USER_SHELL.forEachLine('COMMAND')}`,
     });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;

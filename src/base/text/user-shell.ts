@@ -10,6 +10,8 @@ interface ShellSyntax {
   runWith(variables: Variables, command: string): string;
   /** Runs the statements that `command` prints. */
   evaluate(command: string): string;
+  /** The end of a pipe that runs `command` for each line. */
+  forEachLine(command: string): string;
   makePrivateFolder(path: string): string;
 }
 
@@ -19,6 +21,7 @@ const POSIX: ShellSyntax = {
   runWith: (variables, command) =>
     [...Object.entries(variables).map(([name, value]) => `${name}=${quoteForPosixShell(value)}`), command].join(' '),
   evaluate: (command) => `eval "$(${command})"`,
+  forEachLine: (command) => `while read -r line; do ${command}; done`,
   makePrivateFolder: (path) => `mkdir -m 700 ${quoteForPosixShell(path)}`,
 };
 
@@ -29,6 +32,7 @@ const POWERSHELL: ShellSyntax = {
   runWith: (variables, command) =>
     [...Object.entries(variables).map(([name, value]) => POWERSHELL.setVariable(name, value)), command].join(' '),
   evaluate: (command) => `${command} | Invoke-Expression`,
+  forEachLine: (command) => `ForEach-Object { ${command} }`,
   makePrivateFolder: (path) => `mkdir ${quoteForPowerShell(path)}`,
 };
 

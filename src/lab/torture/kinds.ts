@@ -1,4 +1,6 @@
 /** The kinds of faults that a torture run draws from, and the names of their groups. */
+
+import { splitTypedList } from '../../base/text/typed-list.ts';
 import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
 import { PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { NODE_FAULTS } from '../../store/fault/node-faults.ts';
@@ -59,7 +61,7 @@ export function parseTortureFaultKinds(
   all: readonly TortureFaultKind[] = TORTURE_FAULT_KINDS,
 ): { readonly kinds: readonly TortureFaultKind[] } | { readonly unknown: string } {
   const kinds = new Set<TortureFaultKind>();
-  for (const word of text.split(',').map((each) => each.trim())) {
+  for (const word of splitTypedList(text)) {
     const found = all.filter((kind) => kind === word || groupOf(kind) === word || kind.startsWith(`${word}-`));
     if (found.length === 0) return { unknown: word };
     for (const kind of found) kinds.add(kind);

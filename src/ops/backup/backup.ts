@@ -53,7 +53,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     if (limited !== null)
       throw new UsageError(`a backup needs all keys, but ${limited}`, { next: 'use another token, or export' });
     const from = flags.from === null ? null : findSource(driver, flags.from);
-    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const target = await openExportTarget(path, io, interrupt.signal);
     const { kv, dialect, snapshots } = driver;
     const made = await writeBackup(invocation, { kv, dialect, snapshots, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;

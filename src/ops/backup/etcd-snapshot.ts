@@ -35,7 +35,7 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
       throw new UsageError('snapshot save is for etcd', {
         next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
       });
-    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const target = await openExportTarget(path, io, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(driver.snapshots.stream(interrupt.signal), target, progress);
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatElapsedTime(elapsedMs)}`;

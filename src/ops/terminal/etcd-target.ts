@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
+import { splitTypedList } from '../../base/text/typed-list.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { EtcdCredentials } from '../etcd/transport/transport.ts';
 
@@ -20,13 +21,13 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** etcd uses `http://` and `https://` URLs. This store uses `ws://` and `wss://`. */
 export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
 
-const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:,|$)/i;
+const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:[, ]|$)/i;
 
 export const isClusterUrl = (word: string): boolean => /^(?:wss?|https?):\/\//.test(word) || HOST_AND_PORT.test(word);
 
 /** Splits words into the URLs of nodes. One word may hold several, separated by commas, as in `$ETCDCTL_ENDPOINTS`. */
 export function parseUrlList(words: readonly string[]): readonly string[] {
-  return words.flatMap((word) => word.split(',')).filter((url) => url !== '');
+  return words.flatMap(splitTypedList).filter((url) => url !== '');
 }
 
 /** The endpoints that etcdctl would use without flags. */

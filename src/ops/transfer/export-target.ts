@@ -5,10 +5,11 @@ import { Socket } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { assertValidFileName, removeFile, rename } from '../../base/file-system.ts';
+import { POSIX_SHELL } from '../../base/platform.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { describeWriteError } from '../commands/typed-path.ts';
-import { type TextSink, writeWithBackpressure } from '../terminal/io.ts';
+import { type CliIo, writeWithBackpressure } from '../terminal/io.ts';
 
 export interface ExportTarget {
   write(data: string | Uint8Array): Promise<unknown>;
@@ -25,9 +26,12 @@ const READER_POLL_MS = 50;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
-export async function openExportTarget(path: string, out: TextSink, signal: AbortSignal): Promise<ExportTarget> {
-  if (isStandardOutputPath(path))
+export async function openExportTarget(path: string, { out, err }: CliIo, signal: AbortSignal): Promise<ExportTarget> {
+  if (isStandardOutputPath(path)) {
+    if (POSIX_SHELL === null && out.isTTY !== true)
+      err.write('warning: PowerShell can damage data that passes through > or a pipe. Name a file instead of -.\n');
     return { write: (data) => writeWithBackpressure(out, data), restart: null, finish: done, discard: done };
+  }
   try {
     const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
     if (stats === null || stats.isFile()) return await fileTarget(resolveLinks(path), stats);

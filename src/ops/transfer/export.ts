@@ -39,7 +39,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   const interrupt = installInterruptHandler();
   const startedAt = performance.now();
   try {
-    const target = await openExportTarget(path, io.out, interrupt.signal);
+    const target = await openExportTarget(path, io, interrupt.signal);
     const { keys, leased, oversized, revision } = await copy(invocation, {
       kv: driver.kv,
       format,

@@ -31,3 +31,17 @@ it('on Windows, advice is written for PowerShell, and scripts remain POSIX', () 
     script: "'ann'\\''s'",
   });
 });
+
+it('on Windows, advises PowerShell to unset a variable and to act on each change of a key', () => {
+  const advice = evaluateAsWindows(`
+    const { findSettingWarning } = await import('./cli/config-warnings.ts');
+    const { translateRedisEtcdArgv } = await import('./cli/foreign-argv.ts');
+    return {
+      unset: await findSettingWarning({ io: { env: { RAFTKV_HOME: 'a' } } }, 'home', 'b', ''),
+      watch: await Promise.resolve(['watch', 'k', '--', 'echo']).then(translateRedisEtcdArgv).catch((error) => error.next),
+    };`);
+  expect(advice).toEqual({
+    unset: expect.stringMatching(/: \$env:RAFTKV_HOME = \$null$/),
+    watch: 'use a pipe: raftkv-tui watch KEY | ForEach-Object { COMMAND }',
+  });
+});

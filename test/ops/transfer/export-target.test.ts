@@ -27,7 +27,7 @@ it('on Windows, refuses a name that other programs cannot use, and leaves no fil
     process.chdir(${JSON.stringify(dir)});
     const reasons = {};
     for (const name of ${JSON.stringify([...Object.keys(REFUSED), ...ACCEPTED])})
-      reasons[name] = await openExportTarget(name, process.stdout, new AbortController().signal)
+      reasons[name] = await openExportTarget(name, { out: process.stdout, err: process.stderr }, new AbortController().signal)
         .then((target) => target.finish(), (error) => error.next);
     return reasons;`);
   expect(reasons).toEqual(REFUSED);
@@ -37,4 +37,14 @@ it('on Windows, refuses a name that other programs cannot use, and leaves no fil
 it('writes the same names on other systems', async () => {
   for (const name of Object.keys(REFUSED)) await (await openExportFile(join(dir, name))).finish();
   expect(readdirSync(dir).sort()).toEqual(Object.keys(REFUSED).sort());
+});
+
+it('on Windows, warns that PowerShell can damage standard output, unless that is a terminal', () => {
+  const warnings = evaluateAsWindows(`
+    const { openExportTarget } = await import('./ops/transfer/export-target.ts');
+    const warnings = {};
+    for (const name of ['pipe', 'terminal'])
+      await openExportTarget('-', { out: { isTTY: name === 'terminal' }, err: { write: (text) => (warnings[name] = text) } });
+    return warnings;`);
+  expect(warnings).toEqual({ pipe: expect.stringMatching(/^warning: PowerShell .* Name a file/) });
 });
