@@ -35,6 +35,11 @@ export function needsAnyKeysFeature(entry: string): boolean {
   return hasBinaryKeys(entry) || entry.startsWith('u ');
 }
 
+/** Whether the command may be a `cas` or a transaction, whose reply can contain values. */
+export function mayHaveLargeReply(text: string): boolean {
+  return hasBinaryKeys(text) || 'cteu'.includes(text.charAt(0));
+}
+
 function commandText(command: KvCommand): string {
   if (command.type === 'open-session') return 'o';
   const request = requestText(command.request);

@@ -7,7 +7,9 @@ import { asRevision, type Revision } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type {
+  EtcdStep,
   EtcdTransactionCommand,
+  KvCommand,
   KvCommandReply,
   RangeQuery,
   StoredKeyValue,
@@ -24,7 +26,7 @@ import { readRangeAtRevision } from './past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
 import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
 import { RevisionView } from './revision-view.ts';
-import type { KeptReply } from './session-table.ts';
+import { estimateReplyUtf16Units, type KeptReplies, type KeptReply, UNITS_PER_RESULT } from './session-table.ts';
 import type { KvState } from './state.ts';
 
 export class KvReader {
@@ -58,6 +60,28 @@ export class KvReader {
 
   keptReply(session: number, sequence: number): KeptReply | null {
     return this.#state.sessions.keptReply(session, sequence);
+  }
+
+  get keptReplies(): KeptReplies {
+    return this.#state.sessions;
+  }
+
+  /** Estimates the size of a command's reply, whichever way its comparisons go. An unfinished revision may count in part. */
+  estimateReplyUnits(command: KvCommand): number {
+    if (command.type === 'cas') return Math.max(command.value.length, this.#state.versions.get(command.key)?.value.length ?? 0);
+    if (!('compares' in command)) return 0;
+    const estimate = (steps: readonly EtcdStep[]): number => {
+      if (steps.every(({ type }) => type === 'put' || type === 'delete')) return steps.length * UNITS_PER_RESULT;
+      const evaluated = this.#state.evaluate({ ...command, compares: [], success: steps, failure: [] } as typeof command);
+      if (typeof evaluated === 'string') return 0;
+      return estimateReplyUtf16Units({
+        type: 'transaction',
+        succeeded: true,
+        revision: this.revision,
+        results: evaluated.results,
+      });
+    };
+    return Math.max(estimate(command.success), estimate(command.failure));
   }
 
   get leases(): ReadonlyMap<number, Lease> {

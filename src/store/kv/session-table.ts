@@ -18,6 +18,7 @@ interface Session {
   /** The replies up to this sequence number were dropped. A request with such a number gets 'session-expired'. */
   forgotten: number;
   readonly replies: Map<number, KvCommandReply>;
+  replyUnits: number;
 }
 
 /** Must be equal on all replicas, which would otherwise drop different sessions and differ in their state. */
@@ -39,8 +40,10 @@ export interface ClientSessionRecord {
 }
 
 /** Estimated memory of each result in a stored reply. Each key read adds `UNITS_PER_ROW` and its texts. */
-const UNITS_PER_RESULT = 16;
+export const UNITS_PER_RESULT = 16;
 const UNITS_PER_ROW = 64;
+/** Replies up to this size are smaller than the log entry that would free them. */
+const NEGLIGIBLE_UNITS = 32;
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
@@ -58,11 +61,18 @@ interface OpenSnapshot {
   readonly copies: Map<number, ClientSessionRecord>;
 }
 
+/** What a leader needs to know to free old replies. */
+export type KeptReplies = Pick<
+  SessionTable,
+  'appliedSequences' | 'holderCount' | 'holders' | 'maxUnits' | 'units' | 'unitsBetween'
+>;
+
 /** Table of client sessions. Eviction depends only on the log, so all replicas keep the same sessions and responses. */
 export class SessionTable {
   readonly #limits: ClientSessionLimits;
   /** Client sessions by id, least recently used first. */
   readonly #sessions = new Map<number, Session>();
+  readonly #holders = new Set<number>();
   readonly #sum: StateHashSum;
   readonly #snapshots = new Set<OpenSnapshot>();
   #replyUnits = 0;
@@ -75,6 +85,43 @@ export class SessionTable {
 
   get size(): number {
     return this.#sessions.size;
+  }
+
+  /** The size of all kept replies. */
+  get units(): number {
+    return this.#replyUnits;
+  }
+
+  get maxUnits(): number {
+    return this.#limits.sessionReplyUnits;
+  }
+
+  /** The sessions whose replies are worth freeing, least recently used first. */
+  holders(): Iterable<number> {
+    return this.#holders;
+  }
+
+  get holderCount(): number {
+    return this.#holders.size;
+  }
+
+  /** The size of a session's replies with numbers beyond `after`, up to and including `upTo`. */
+  unitsBetween(id: number, after: number, upTo: number): number {
+    const session = this.#sessions.get(id);
+    if (session === undefined || session.replyUnits === 0 || upTo <= after) return 0;
+    let units = 0;
+    for (const [sequence, reply] of session.replies)
+      if (sequence > after && sequence <= upTo) units += estimateReplyUtf16Units(reply);
+    return units;
+  }
+
+  /** The number up to which a session has used every one, and whether it has also used a higher one. */
+  appliedSequences(id: number): { readonly upTo: number; readonly hasGap: boolean } {
+    const session = this.#sessions.get(id);
+    if (session === undefined) return { upTo: 0, hasGap: false };
+    let upTo = session.forgotten;
+    while (session.replies.has(upTo + 1)) upTo += 1;
+    return { upTo, hasGap: upTo - session.forgotten < session.replies.size };
   }
 
   /** Opens a client session; its id is the index of its log entry. A full table drops the least recently used session. */
@@ -102,6 +149,7 @@ export class SessionTable {
     this.#sessions.set(session.id, session);
     this.#acknowledge(session, request.acknowledged);
     const reply = this.#replyTo(session, request.sequence, apply);
+    this.#noteHolder(session);
     this.#sum.add(hashClientSession(session.id, session.usedAt, session.forgotten));
     return reply;
   }
@@ -143,19 +191,33 @@ export class SessionTable {
 
   /** Adds the reply to an earlier request to a client session that was restored from a snapshot. */
   restoreReply(id: number, sequence: number, reply: KvCommandReply): void {
-    this.#sessions.get(id)?.replies.set(sequence, reply);
+    const session = this.#sessions.get(id);
+    if (session === undefined) return;
+    session.replies.set(sequence, reply);
     this.#sum.add(hashSessionReply(id, sequence, reply));
-    this.#replyUnits += estimateReplyUtf16Units(reply);
+    this.#addUnits(session, estimateReplyUtf16Units(reply));
+    this.#noteHolder(session);
+  }
+
+  #addUnits(session: Session, units: number): void {
+    session.replyUnits += units;
+    this.#replyUnits += units;
+  }
+
+  #noteHolder({ id, replyUnits }: Session): void {
+    this.#holders.delete(id);
+    if (replyUnits > NEGLIGIBLE_UNITS) this.#holders.add(id);
   }
 
   #add(id: number, usedAt: number, forgotten: number): void {
-    this.#sessions.set(id, { id, usedAt, forgotten, replies: new Map() });
+    this.#sessions.set(id, { id, usedAt, forgotten, replies: new Map(), replyUnits: 0 });
   }
 
   #dropSession(session: Session): void {
     this.#copyForSnapshots(session);
     for (const sequence of session.replies.keys()) this.#dropReply(session, sequence);
     this.#sum.remove(hashClientSession(session.id, session.usedAt, session.forgotten));
+    this.#holders.delete(session.id);
     this.#sessions.delete(session.id);
   }
 
@@ -203,7 +265,7 @@ export class SessionTable {
     const stored = this.#replyUnits + units <= this.#limits.sessionReplyUnits ? reply : EXPIRED;
     session.replies.set(sequence, stored);
     this.#sum.add(hashSessionReply(session.id, sequence, stored));
-    this.#replyUnits += estimateReplyUtf16Units(stored);
+    this.#addUnits(session, estimateReplyUtf16Units(stored));
     if (session.replies.size <= this.#limits.sessionReplies) return;
     // A full session drops the reply with the lowest sequence number, not the oldest reply, because `forgotten` covers all
     // sequence numbers up to it.
@@ -215,7 +277,7 @@ export class SessionTable {
   #dropReply(session: Session, sequence: number): void {
     const reply = session.replies.get(sequence);
     if (reply === undefined) return;
-    this.#replyUnits -= estimateReplyUtf16Units(reply);
+    this.#addUnits(session, -estimateReplyUtf16Units(reply));
     this.#sum.remove(hashSessionReply(session.id, sequence, reply));
     session.replies.delete(sequence);
   }

@@ -30,6 +30,7 @@ import {
   type QueuedProposal,
 } from './pending-replies.ts';
 import type { ReplicaClock } from './ports.ts';
+import { type AppliedReplies, ReplyRoom } from './reply-room.ts';
 import { WriteAdmission } from './write-admission.ts';
 
 /** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
@@ -41,7 +42,7 @@ const CORE_OVERLOADS = { 'backlog-full': 'uncommitted', transferring: 'transfer'
 const MAX_INHERITED_WRITES = 10_000;
 
 interface AppliedState {
-  readonly machine: Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
+  readonly machine: AppliedReplies['machine'] & Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
   readonly index: LogIndex;
 }
 
@@ -57,6 +58,7 @@ export class CallQueue {
   #entryUnits = 0;
   /** Null unless this node leads. */
   #admission: WriteAdmission | null = null;
+  #replyRoom: ReplyRoom | null = null;
   /** Null while no write has to wait. */
   #fairOrder: FairOrder | null = null;
   /** The size of the writes in `proposals` that wait for room in the backlog. */
@@ -210,9 +212,13 @@ export class CallQueue {
     this.#entry = [];
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
-    const result = this.#core.propose(now, time, data);
+    if (this.#replyRoom?.term !== this.#core.term) this.#replyRoom = new ReplyRoom(this.#core.term, this.#applied);
+    const result = this.#replyRoom.append(data, this.#core.isLeader ? writes : [], (entry) => {
+      const proposed = this.#core.propose(now, time, entry);
+      if (proposed.ok) this.#admission?.appended(now, entry.length);
+      return proposed;
+    });
     if (result.ok) {
-      this.#admission?.appended(now, data.length);
       this.#fairOrder?.appended(first.client, data.length);
       // The writes of one call have the same deadline.
       this.#pendingReplies.addProposal(result.at, first.deadline, writes);
