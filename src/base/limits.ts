@@ -36,8 +36,8 @@ export const LIMITS = {
   /** Earlier writes of its session that one write can name in `after`. */
   writePredecessors: 16,
   /**
-   * Total size of all replies to `cas` and to transactions that the store keeps for retries, in UTF-16 units. A reply beyond this
-   * limit is not kept, and a retry of its request gets SESSION_EXPIRED.
+   * Total size of all replies to `cas` and to transactions that the store keeps for retries, in UTF-16 units. The leader frees
+   * the oldest ones to make room. A retry whose reply was freed, or did not fit, gets SESSION_EXPIRED.
    */
   sessionReplyUnits: 4 * 1_024 * 1_024,
   /** For each of a transaction's two lists, success and failure. */
@@ -258,6 +258,8 @@ export const LIMITS = {
   /** Growth of the log that triggers a snapshot, like `snapshotLogBytes`, provided that `snapshotShare` is reached too. */
   snapshotEntries: 100_000,
   snapshotLogBytes: 64 * 1_024 * 1_024,
+  /** The same for the keys that transactions and ended leases have changed, since a start applies each change again. */
+  snapshotChanges: 200_000,
   /**
    * Share of the last snapshot's size by which the log must have grown before a node takes a new snapshot, so that a large store
    * is not written too often (Raft dissertation §5.1.3).

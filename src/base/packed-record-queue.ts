@@ -31,7 +31,8 @@ interface Page extends BufferWithView {
 export class PackedRecordQueue {
   /** The memory pages that contain the queue's records, oldest first. */
   readonly #pages: Page[] = [];
-  readonly #spare: Page[] = [];
+  /** A full garbage collection frees these, so a queue that has shrunk does not keep its memory. */
+  readonly #spare: WeakRef<Page>[] = [];
   /** Number of the oldest record in the queue. Records are numbered from 0 since the queue was created. */
   #from = 0;
   #next = 0;
@@ -43,7 +44,7 @@ export class PackedRecordQueue {
   }
 
   get pageBytes(): number {
-    return [...this.#pages, ...this.#spare].reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return this.#pages.reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
 
   /** Reserves space for a record at the end of the queue and returns its location. The caller writes the content. */
@@ -107,7 +108,7 @@ export class PackedRecordQueue {
   #pageFor(bytes: number): Page {
     const last = this.#pages.at(-1);
     if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length) return last;
-    const fitting = bytes <= PAGE_BYTES ? this.#spare.pop() : undefined;
+    const fitting = bytes <= PAGE_BYTES ? this.#takeSpare() : undefined;
     const size = Math.max(bytes, last === undefined ? FIRST_BYTES : Math.min(PAGE_BYTES, 2 * last.bytes.length));
     const page = fitting ?? newPage(size);
     page.first = this.#next;
@@ -117,9 +118,15 @@ export class PackedRecordQueue {
     return page;
   }
 
+  #takeSpare(): Page | undefined {
+    let page: Page | undefined;
+    while (page === undefined && this.#spare.length > 0) page = this.#spare.pop()?.deref();
+    return page;
+  }
+
   /** Keeps a memory page of the standard size for reuse. Pages of other sizes are left to the garbage collector. */
   #free(page: Page): void {
-    if (page.bytes.length === PAGE_BYTES) this.#spare.push(page);
+    if (page.bytes.length === PAGE_BYTES) this.#spare.push(new WeakRef(page));
   }
 }
 

@@ -50,6 +50,8 @@ const FORGOTTEN_AT_ONCE = 1_024;
 /** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
 export const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
+/** The memory of a packed change without its key and values. */
+const BYTES_PER_CHANGE = 96;
 
 export class KvHistory {
   /** Covers the deletions up to `compactedBelow`. */
@@ -59,6 +61,7 @@ export class KvHistory {
   readonly #index: RevisionIndex;
   readonly #lifetimes: KeyLifetimes;
   #limits = HISTORY_LIMITS;
+  #maxBytes = Number.POSITIVE_INFINITY;
   /** Revision up to which the history is compacted. Some of these changes may still be in memory. */
   #compacted: Revision;
   /** The changes after this revision count toward the limits. Earlier ones are in memory only for a hold. */
@@ -107,6 +110,11 @@ export class KvHistory {
   /** Total size of the key changes in the history, in UTF-16 units. */
   get units(): number {
     return this.#units;
+  }
+
+  /** An estimate of the memory. It is too high for large values, which the changes share with each other and with the keys. */
+  get bytes(): number {
+    return this.#units + BYTES_PER_CHANGE * this.#changes;
   }
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
@@ -165,7 +173,7 @@ export class KvHistory {
     ring.push(changes);
     if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) this.#largeDeletes.set(ring.newest, deleted);
     for (const change of changes) this.#count(change);
-    while (this.#units > this.#limits.units) this.#raiseFloor();
+    while (this.#units > this.#limits.units || this.bytes > this.#maxBytes) this.#raiseFloor();
     if (this.#floor < ring.newest) for (const change of changes) this.#lifetimes.added(change);
     this.#pruneCompacted();
     // Changes that are only held are soon dropped, so they are not packed.
@@ -200,10 +208,11 @@ export class KvHistory {
   }
 
   /** Replaces the limits, and drops the oldest revisions that exceed them. */
-  limit(limits: RevisionHistoryLimits = HISTORY_LIMITS): void {
+  limit(limits: RevisionHistoryLimits = HISTORY_LIMITS, maxBytes: number = Number.POSITIVE_INFINITY): void {
+    this.#maxBytes = maxBytes;
     this.#limits = limits;
     while (this.#floor < this.newest - 1 && this.#changes > limits.changes) this.#raiseFloor();
-    while (this.#units > limits.units) this.#raiseFloor();
+    while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor();
     this.#release();
   }
 

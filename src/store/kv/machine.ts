@@ -183,8 +183,8 @@ export class KvMachine extends KvReader {
   }
 
   /** Sets the limits of the history, and drops what exceeds them. Defaults are in base/limits.ts. */
-  limitHistory(limits?: RevisionHistoryLimits): void {
-    this.#state.history.limit(limits);
+  limitHistory(limits?: RevisionHistoryLimits, maxBytes?: number): void {
+    this.#state.history.limit(limits, maxBytes);
   }
 
   /** Gives a machine that was just restored from a snapshot the history of that snapshot. */

@@ -86,7 +86,7 @@ export interface EtcdApiHost extends EtcdCalls {
   createPort(options: EtcdPortOptions): EtcdListener;
 }
 
-export type MemoryMonitor = Pick<MemoryLimitMonitor, 'fileBytes' | 'uses'>;
+export type MemoryMonitor = Pick<MemoryLimitMonitor, 'collect' | 'fileBytes' | 'uses'>;
 
 export interface ProcessMonitor {
   readonly resources: Resources;

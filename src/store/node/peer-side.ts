@@ -11,6 +11,7 @@ import type { FrameSocket } from '../net/socket.ts';
 import type { RaftEvent, RaftMessage } from '../raft/messages.ts';
 import type { GrowthGuard } from '../replica/growth-guard.ts';
 import type { Halt } from '../replica/halt.ts';
+import type { MemoryTrimmer } from '../replica/memory-trimmer.ts';
 import type { ReplicaOptions } from '../replica/options.ts';
 import type { RecoveredNodeState } from '../replica/ports.ts';
 import { Replica } from '../replica/replica.ts';
@@ -29,7 +30,7 @@ import type { NodeContext } from './node-context.ts';
 import { AddressKeeper } from './peers/address-keeper.ts';
 import { PeerMembership } from './peers/peer-membership.ts';
 import { createRaftTransport } from './peers/raft-transport.ts';
-import { createGrowthGuard } from './process/capacity.ts';
+import { createGrowthGuard, createMemoryTrimmer } from './process/capacity.ts';
 import { NodeRecovery } from './recovery/node-recovery.ts';
 import { OldMachines } from './recovery/old-machines.ts';
 import { ReplicaReporter } from './report/replica-reporter.ts';
@@ -76,6 +77,7 @@ export class PeerSide {
   readonly #isFirstStart: boolean;
   readonly #transport: HeartbeatRepeater;
   readonly #addresses: AddressKeeper;
+  readonly #trimmer: MemoryTrimmer;
   #hasCampaigned = false;
 
   constructor(context: NodeContext, recovered: RecoveredNodeState, memory: MemoryMonitor, callbacks: PeerSideCallbacks) {
@@ -101,7 +103,7 @@ export class PeerSide {
     this.faultyTransport = transport;
     this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.replica });
     this.membership = new PeerMembership(host, loaded, this.peers, log);
-    this.growth = createGrowthGuard(config, memory, log, clock);
+    this.growth = createGrowthGuard(config, memory, log, clock, () => this.#trimmer.isFreeing);
     this.oldMachines = new OldMachines(context.host.clock);
     this.recovery = new NodeRecovery({
       host,
@@ -117,6 +119,7 @@ export class PeerSide {
       onFatal: hooks.onFatal,
     });
     this.replica = this.#createReplica(random, recovered);
+    this.#trimmer = createMemoryTrimmer(config, memory, log, clock, this.replica);
     this.#addresses = new AddressKeeper(this.replica, opened.faults.clock);
   }
 
@@ -291,7 +294,10 @@ export class PeerSide {
           ? staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length)
           : frequentSnapshotPolicy(config.snapshotEntries),
       ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
-      refusesGrowth: (dataBytes) => this.growth.refuses(dataBytes),
+      refusesGrowth: (dataBytes) => {
+        this.#trimmer.check();
+        return this.growth.refuses(dataBytes);
+      },
       overloads: this.#context.overloads,
       transport: this.#transport,
       tracer: trace.tracer,
@@ -306,7 +312,10 @@ export class PeerSide {
       onMembers: (members, isCommitted) => this.membership.follow(members, isCommitted, this.#callbacks.server()),
       isOnlyLifeHolder: (member) => this.guard.life.isOnlyHolder(member),
       onDivergence: (divergence) => this.reporter.onDivergence(divergence),
-      onChange: this.#callbacks.onChange,
+      onChange: () => {
+        this.#callbacks.onChange();
+        this.#trimmer.onRevision();
+      },
       onEvent: (event) => {
         if (event.type === 'role' && event.leader !== null) this.membership.noteLeader();
         this.#callbacks.onEvent(event);

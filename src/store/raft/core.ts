@@ -346,6 +346,10 @@ export class RaftCore {
     return this.#state.log.unitsAt(index);
   }
 
+  get logBytes(): number {
+    return this.#state.log.bytes;
+  }
+
   /** The term of the log entry at `index`, 0 for index 0, null for an entry that is not in the log. */
   termAt(index: LogIndex): Term | null {
     return this.#state.log.termAt(index);

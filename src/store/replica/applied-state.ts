@@ -38,6 +38,7 @@ export class ReplicaAppliedState {
   readonly progress: CatchUp;
   #machine: KvMachine;
   #index: LogIndex;
+  #maxHistoryBytes = Number.POSITIVE_INFINITY;
   #unfinished: UnfinishedEntry | null = null;
 
   constructor(options: Pick<ReplicaOptions, 'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'>) {
@@ -135,8 +136,14 @@ export class ReplicaAppliedState {
     this.#backlog.clear();
   }
 
+  /** Limits the memory of the history, also in the states of later snapshots. */
+  limitHistory(bytes: number): void {
+    this.#maxHistoryBytes = bytes;
+    this.#withHistory(this.#machine);
+  }
+
   #withHistory(machine: KvMachine): KvMachine {
-    machine.limitHistory(this.#options.historyLimits);
+    machine.limitHistory(this.#options.historyLimits, this.#maxHistoryBytes);
     return machine;
   }
 }

@@ -9,6 +9,8 @@ import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
 export const REFUSE_RATIO = 0.85;
+/** The same while the log and the history are giving way, which takes a moment. */
+const FREEING_REFUSE_RATIO = 0.92;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
 const WARN_RATIO = 0.8;
 export const MEMORY_WARNING_SHARE = WARN_RATIO * REFUSE_RATIO;
@@ -20,6 +22,18 @@ export interface MemoryLimitUsage {
   readonly limit: string;
   readonly usedBytes: number;
   readonly limitBytes: number;
+  /** Only the data count toward the size of a file. */
+  readonly isFileSize?: boolean;
+}
+
+export const shareOf = ({ usedBytes, limitBytes }: MemoryLimitUsage): number => usedBytes / Math.max(1, limitBytes);
+
+export function findWorstUse(uses: readonly MemoryLimitUsage[]): MemoryLimitUsage | null {
+  return uses.toSorted((a, b) => shareOf(b) - shareOf(a))[0] ?? null;
+}
+
+export function describeMemoryUse(id: string, { limit, limitBytes, usedBytes }: MemoryLimitUsage): string {
+  return `${id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
 }
 
 export interface StorageGrowthGuardOptions {
@@ -28,6 +42,8 @@ export interface StorageGrowthGuardOptions {
   readonly quotaBytes: number | null;
   readonly now: () => number;
   readonly readMemory: (dataBytes: number) => readonly MemoryLimitUsage[];
+  /** Default: never. */
+  readonly isFreeingMemory?: () => boolean;
   /** Called when the node begins to warn of a full quota or memory, begins to refuse writes, or when both are over (null). */
   readonly onChange: (shortage: StorageLimitWarning | null) => void;
 }
@@ -87,11 +103,10 @@ export class GrowthGuard {
   }
 
   #measureMemory(dataBytes: number): StorageLimitWarning | null {
-    const shareOf = ({ usedBytes, limitBytes }: MemoryLimitUsage): number => usedBytes / Math.max(1, limitBytes);
-    const [worst] = this.#options.readMemory(dataBytes).toSorted((a, b) => shareOf(b) - shareOf(a));
-    if (worst === undefined || shareOf(worst) < MEMORY_WARNING_SHARE) return null;
-    const { limit, limitBytes, usedBytes } = worst;
-    const detail = `${this.#options.id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
-    return { refusesWrites: shareOf(worst) >= REFUSE_RATIO, kind: 'memory', detail };
+    const { id, isFreeingMemory, readMemory } = this.#options;
+    const worst = findWorstUse(readMemory(dataBytes));
+    if (worst === null || shareOf(worst) < MEMORY_WARNING_SHARE) return null;
+    const ratio = worst.isFileSize !== true && isFreeingMemory?.() === true ? FREEING_REFUSE_RATIO : REFUSE_RATIO;
+    return { refusesWrites: shareOf(worst) >= ratio, kind: 'memory', detail: describeMemoryUse(id, worst) };
   }
 }

@@ -72,7 +72,7 @@ export function createSimHost({ self, ports, disk, random, probe, log, etcdApi }
     listen: async (options) => ports.listen(self, options),
     // Code takes no virtual time, so no turn is long.
     onClientWork: () => () => {},
-    monitorMemory: () => ({ fileBytes: null, uses: () => [] }),
+    monitorMemory: () => ({ fileBytes: null, uses: () => [], collect: (done) => done() }),
     monitorProcess: () => IDLE_PROCESS,
   };
 }

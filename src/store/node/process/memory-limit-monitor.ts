@@ -79,11 +79,15 @@ export class MemoryLimitMonitor {
       { limit: "V8's heap", usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit },
       ...(this.fileBytes === null
         ? []
-        : [{ limit: 'the size of a file (ulimit -f)', usedBytes: dataBytes, limitBytes: this.fileBytes }]),
+        : [{ limit: 'the size of a file (ulimit -f)', usedBytes: dataBytes, limitBytes: this.fileBytes, isFileSize: true }]),
       ...processUses.map((use) => this.#withoutFreeMemory(use, arrayBuffers)),
     ];
     this.#collectDeletedData(dataBytes, uses);
     return uses;
+  }
+
+  collect(done: () => void): void {
+    void collectGarbage().then(done);
   }
 
   #readGroupLimit(): number {

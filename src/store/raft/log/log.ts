@@ -70,6 +70,11 @@ export class RaftLog {
     return asLogIndex(this.#packedTo + this.#entries.length);
   }
 
+  /** An estimate of the memory that the entries take. */
+  get bytes(): number {
+    return this.#entries.reduce((sum, { data }) => sum + data.length, this.#packed.bytes);
+  }
+
   /** The time stored in the last log entry. A leader gives new entries at least this time, so that times never decrease. */
   get lastTime(): WallClockTime {
     return (this.#entries.at(-1) ?? this.entry(this.lastIndex))?.time ?? this.#offsetTime;
