@@ -63,4 +63,11 @@ export const BATCH_BUGS: readonly Bug[] = [
       suits: ({ quotaBytes }) => quotaBytes !== null,
     },
   },
+  {
+    name: 'one-refusal-refuses-a-batch',
+    title: 'A batch is reported as refused if any of its writes was, although others may be applied',
+    source: 'decision 19: each write keeps its own error',
+    edits: [{ file: 'store/net/api/batch-api.ts', find: 'refusals.length === validCount', replace: 'refusals.length > 0' }],
+    caught: { by: 'test', file: 'store/net/api/batch-api.test.ts', name: 'refuses a batch as a whole only' },
+  },
 ];

@@ -139,4 +139,34 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
       options: { clients: 1, thinkMs: [500, 1_000], syncMs: [80, 100], faults: 0, storm: null, ailment: null },
     },
   },
+  {
+    name: 'retry-trusts-an-earlier-term',
+    title: 'A retry waits for a proposal of an earlier term, which another leader may have replaced',
+    source: 'Raft \u00a75.3: a leader overwrites conflicting entries',
+    edits: [
+      {
+        file: 'store/replica/pending-replies.ts',
+        find: 'return waiting?.leaderTerm === term ? waiting : undefined;',
+        replace: 'return waiting;',
+      },
+    ],
+    caught: { by: 'test', file: 'store/replica/pending-replies.test.ts', name: 'replies owed to proposals trusts a proposal' },
+  },
+  {
+    name: 'snapshot-refuses-waiting-writes',
+    title: 'A waiting write is refused when a snapshot covers its entry, although the snapshot may hold it',
+    source: 'A definite error means that the write was not applied',
+    edits: [
+      {
+        file: 'store/replica/pending-replies.ts',
+        find: "if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });",
+        replace: "if (at <= index) this.#settle(at, { ok: false, error: 'NOT_LEADER' });",
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'store/replica/pending-replies.test.ts',
+      name: 'replies owed to proposals calls it unknown when a snapshot',
+    },
+  },
 ];

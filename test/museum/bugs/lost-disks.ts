@@ -125,4 +125,17 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     ],
     caught: byTest('a leader > confirms a first start'),
   },
+  {
+    name: 'votes-before-handshakes',
+    title: 'A starting node votes before a distant peer can refuse its outdated disk',
+    source: 'decision 17: a peer recognises an outdated disk in the handshake',
+    edits: [
+      {
+        file: 'store/net/peers/peer-transport.ts',
+        find: 'this.#votes.receive(message);',
+        replace: 'this.#options.onMessage(message);',
+      },
+    ],
+    caught: { by: 'test', file: 'store/net/peers/peer-transport.test.ts', name: 'two members hold votes back' },
+  },
 ];

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asRevision, asTerm } from '../../../src/base/brand.ts';
+import type { SessionRequestId } from '../../../src/store/kv/commands.ts';
 import {
   type LinearizableReadOutcome,
   PendingReplies,
@@ -47,6 +48,26 @@ describe('replies owed to proposals', () => {
     const outcomes = proposal(waiting, 5, 2);
     proposal(waiting, 5, 4);
     expect(outcomes).toEqual([{ ok: false, error: 'UNKNOWN_OUTCOME' }]);
+  });
+
+  it('calls it unknown when a snapshot covers the entry', () => {
+    const waiting = new PendingReplies();
+    const [covered, later] = [proposal(waiting, 5, 2), proposal(waiting, 6, 2)];
+    waiting.skippedTo(asLogIndex(5));
+    expect([covered, later]).toEqual([[{ ok: false, error: 'UNKNOWN_OUTCOME' }], []]);
+  });
+
+  it('trusts a proposal of an earlier term only once the leader has found it in its log', () => {
+    const waiting = new PendingReplies();
+    const request = { session: 3, sequence: 1 } as SessionRequestId;
+    const trustsInTerm4 = () => [
+      waiting.hasAppended(3, 1, asTerm(4)),
+      waiting.join(request, asTerm(4), asMillis(1_000), () => {}),
+    ];
+    waiting.addProposal(at(5, 2), asMillis(1_000), [{ done: () => {}, request }]);
+    expect(trustsInTerm4()).toEqual([false, false]);
+    waiting.inherit(at(5, 2), asTerm(4), [request]);
+    expect(trustsInTerm4()).toEqual([true, true]);
   });
 
   it('calls it unknown at the deadline, and answers once', () => {

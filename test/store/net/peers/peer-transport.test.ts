@@ -5,7 +5,7 @@ import { createSeededRandom, type RandomSource } from '../../../../src/base/rand
 import { dialWebSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { PEER_HANDSHAKE_HEADERS } from '../../../../src/store/net/handshake-authenticator.ts';
 import { onClientWork } from '../../../../src/store/net/long-turn.ts';
-import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
+import { type DiskGate, PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { closedDoor } from '../../../support/closed-door.ts';
@@ -55,15 +55,16 @@ async function member(
   peers: () => readonly { id: NodeId; url: string }[],
   urls = new Map<NodeId, string>(),
   random: RandomSource = createSeededRandom(1),
-): Promise<() => Member> {
+): Promise<(disks?: DiskGate) => Member> {
   const told = new Happenings();
   const messages: RaftMessage[] = [];
   let transport: PeerTransport | null = null;
   const node = await FakeNode.start({ id, onPeer: (from, socket) => transport?.accept(from, socket) });
   urls.set(id, node.url);
   stops.push(() => node.stop());
-  return () => {
+  return (disks) => {
     transport = new PeerTransport({
+      ...(disks && { disks }),
       self: id,
       clusterId: CLUSTER,
       token: TOKENS.peer,
@@ -115,6 +116,28 @@ describe('two members', () => {
     expect(b.messages).toEqual([timeoutNow(n1, n2)]);
     expect(a.messages).toEqual([timeoutNow(n2, n1)]);
     expect(a.transport.links()).toMatchObject([{ peer: n2, connected: true, queuedBytes: expect.any(Number) }]);
+  });
+
+  it('hold votes back until the first handshake with each peer has ended', async () => {
+    const urls = new Map<NodeId, string>();
+    const address = (id: NodeId) => ({ id, url: urls.get(id) ?? '' });
+    const absent = { id: asNodeId('n3'), url: await nowhere() };
+    const makeA = await member(n1, () => [address(n2)], urls);
+    const makeB = await member(n2, () => [address(n1), absent], urls);
+    const disks = { isHalted: false, headers: () => ({}), report: () => {} } as unknown as DiskGate;
+    const [a, b] = [makeA(), makeB(disks)];
+    a.transport.start();
+    await a.told.next('open n2');
+
+    const last = { index: asLogIndex(1), term: asTerm(1) };
+    a.transport.send({ type: 'vote-request', from: n1, to: n2, term: asTerm(3), last, preVote: false, transfer: false });
+    a.transport.send(timeoutNow(n1, n2));
+    await b.told.next('message');
+    expect(b.messages.map(({ type }) => type)).toEqual(['timeout-now']);
+
+    b.transport.dialAll();
+    await b.told.next('message');
+    expect(b.messages.map(({ type }) => type)).toEqual(['timeout-now', 'vote-request']);
   });
 
   it('know that they are heard once both connections are open', async () => {
