@@ -47,13 +47,16 @@ export function asDefinite(error: unknown, detail: string): unknown {
 /** For a step that has failed after an earlier write of the same call, about which its definite error says nothing. */
 export function asUnknown(error: unknown): unknown {
   if (!(error instanceof RpcError) || error.outcome === 'unknown') return error;
-  const lasts = isLasting(error);
   // The message of a timeout says that nothing was changed.
-  const detail = `An earlier attempt may have been applied; the last one ${lasts ? `said: ${error.message}` : `ended with ${error.kind}.`}`;
-  const unknown = lasts
-    ? new RpcError('UNKNOWN_OUTCOME', { detail }, { cause: error })
-    : new RpcError('UNKNOWN_OUTCOME', { ...error.data, detail });
+  const detail = `An earlier attempt may have been applied; the last one ended with ${error.kind}.`;
+  const unknown = isLasting(error) ? wrapRefusal(error) : new RpcError('UNKNOWN_OUTCOME', { ...error.data, detail });
   return error.name === unknown.name ? unknown : toAbortError(unknown);
+}
+
+/** The error of a write whose last attempt was refused, after an earlier one that may have been applied. */
+export function wrapRefusal(refusal: RpcError): RpcError {
+  const detail = `An earlier attempt may have been applied; the last one said: ${refusal.message}`;
+  return new RpcError('UNKNOWN_OUTCOME', { detail }, { cause: refusal });
 }
 
 /** Whether waiting does not help. A call waits for room as it does for a leader. */
@@ -107,7 +110,7 @@ const finalErrors = new WeakSet<RpcError>();
 /** Whether a write may have been applied, and its last attempt was refused for a reason that waiting does not remove. */
 export function isLastingRefusal(error: unknown): error is RpcError {
   return (
-    error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && error.cause instanceof RpcError && !isTransient(error.cause)
+    error instanceof RpcError && error.kind === 'UNKNOWN_OUTCOME' && error.cause instanceof RpcError && isLasting(error.cause)
   );
 }
 

@@ -5,7 +5,7 @@ import { type ErrorKind, isClientLimit, RpcError } from '../base/errors.ts';
 import { estimateJsonUnits } from '../base/json-size.ts';
 import { LIMITS } from '../base/limits.ts';
 import { explainMemberBlockingFeatures } from '../store/raft/members/features.ts';
-import { CLIENT_CLOSED, toAbortError } from './call-errors.ts';
+import { CLIENT_CLOSED, toAbortError, wrapRefusal } from './call-errors.ts';
 import { isOtherCluster } from './cluster-pin.ts';
 import type { NodeConnection } from './connection.ts';
 import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
@@ -421,8 +421,7 @@ class Attempts {
     if (!this.#call.changes) return error;
     if (error.kind === 'SESSION_EXPIRED') return this.#maybeApplied ? error : new WriteSessionExpiredError();
     if (!this.#maybeApplied || isConclusive(this.#call, error)) return error;
-    const detail = `An earlier attempt may have been applied; the last one said: ${error.message}`;
-    return new RpcError('UNKNOWN_OUTCOME', { detail }, { cause: error });
+    return wrapRefusal(error);
   }
 
   /** Returns how the client reacts to an error kind. NOT_LEADER is final for a call that was not addressed to the leader. */

@@ -1,6 +1,7 @@
 /** Checks whether a condition of a scenario is met. */
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asTerm, type NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
@@ -122,7 +123,7 @@ async function wouldVote(context: ScenarioContext, voter: NodeId, candidate: Nod
 async function holdsOnMajority(context: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
   const voters = listVoters(context.status);
   const results = await Promise.all(voters.map(test));
-  return 2 * results.filter(Boolean).length > voters.length;
+  return results.filter(Boolean).length >= majority(voters.length);
 }
 
 async function holdsOnAll<T>(nodes: readonly T[], test: (node: T) => Promise<boolean>): Promise<boolean> {

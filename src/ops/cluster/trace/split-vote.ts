@@ -1,3 +1,4 @@
+import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { tallyVotes } from '../../../store/raft/quorum.ts';
 import type { ClusterStatus } from '../driver.ts';
@@ -21,6 +22,6 @@ export function describeSplitVote({ nodes, term }: ClusterStatus): string | null
     if (tallyVotes(configuration, new Set([...voters, ...free]), new Set()) === 'won') return null;
     counts.push(`${id} has ${formatCountWithNoun(voters.size, 'vote')}`);
   }
-  const needed = Math.floor((candidates[0]?.configuration.voters.length ?? 0) / 2) + 1;
+  const needed = majority(candidates[0]?.configuration.voters.length ?? 0);
   return `Split vote in term ${term}: ${joinWithConjunction(counts)}, but ${needed} are needed.`;
 }
