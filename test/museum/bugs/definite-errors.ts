@@ -150,7 +150,7 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: 'return waiting;',
       },
     ],
-    caught: { by: 'test', file: 'store/replica/pending-replies.test.ts', name: 'replies owed to proposals trusts a proposal' },
+    caught: { by: 'test', file: 'store/replica/pending-replies.test.ts', name: 'replies owed to proposals > trusts a proposal' },
   },
   {
     name: 'snapshot-refuses-waiting-writes',
@@ -166,7 +166,7 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
     caught: {
       by: 'test',
       file: 'store/replica/pending-replies.test.ts',
-      name: 'replies owed to proposals calls it unknown when a snapshot',
+      name: 'replies owed to proposals > calls it unknown when a snapshot',
     },
   },
 ];

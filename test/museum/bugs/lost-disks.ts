@@ -136,6 +136,6 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'this.#options.onMessage(message);',
       },
     ],
-    caught: { by: 'test', file: 'store/net/peers/peer-transport.test.ts', name: 'two members hold votes back' },
+    caught: { by: 'test', file: 'store/net/peers/peer-transport.test.ts', name: 'two members > hold votes back' },
   },
 ];
