@@ -1,12 +1,15 @@
 /**
  * Thousands of clients on the leader of three nodes: on this store's port, on its port for etcd's API, and on etcd. Linux.
  * Run with: npm run bench -- fleet [--levels 1000,2500,5000,10000] [--watches 100000] [--seconds 10] [--only own,etcd-api,etcd]
- * At each level it measures the time to connect, the leader's memory, its processor time while the clients are idle for
- * `--seconds`, and a get from all clients at once. Then the clients share the watches, and at last the leader is killed.
+ * At each level it measures the time to connect, the largest node's memory, the leader's processor time while the clients
+ * are idle for `--seconds`, and a get from all clients at once.
+ * Then the clients share the watches, and at last the leader is killed.
  * It exits with 3 if a client of this store fails, or if this store holds any election but the one after the kill.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf } from '../arguments.ts';
@@ -43,7 +46,7 @@ if (problem !== null) {
 
 try {
   if (wanted.includes('etcd')) console.log(`etcd is ${etcdVersion()}.\n`);
-  const costs = ['leader MiB', 'idle: % of a core', 'a get from each at once, s', 'elections', 'failed'];
+  const costs = ['largest node, MiB', 'idle: % of a core', 'a get from each at once, s', 'elections', 'failed'];
   printMarkdown(tableHead(['store', 'clients', 'watches', 'step', 'step, s', ...costs]));
   for (const [key, { name, start }] of Object.entries(STORES).filter(([each]) => wanted.includes(each))) {
     const store = await start(cleanup.home('raftkv-fleet-'));
@@ -73,11 +76,12 @@ async function measure(name: string, store: Contender, processes: readonly Child
     return (performance.now() - began) / 1_000;
   };
   const report = async (step: string, seconds: number, expectedElections = 0): Promise<void> => {
-    const { leader: pid } = await store.servers();
+    const { followers, leader: pid } = await store.servers();
     const before = cpuMicros([pid]);
     await sleep(1_000 * Number(values.seconds));
     const idlePercent = (cpuMicros([pid]) - before) / Number(values.seconds) / 10_000;
-    const costs = [residentMiB(pid), idlePercent, await run({ type: 'get' })];
+    const running = [pid, ...followers].filter((each) => existsSync(`/proc/${each}`));
+    const costs = [Math.max(...running.map(residentMiB)), idlePercent, await run({ type: 'get' })];
     const now = await store.leader();
     const elections = now.term - term;
     isSound &&= failed === 0 && elections === expectedElections;
