@@ -3,10 +3,9 @@ import { readSection } from '../../bench/report/page.ts';
 import { table } from './markdown.ts';
 
 interface Comparison {
-  readonly figures: readonly string[];
+  readonly kind: 'rate' | 'memory' | 'time';
   /** Of this store to etcd, followed by the bounds of its noise. */
   readonly ratios: readonly number[];
-  readonly isLowerBetter?: boolean;
 }
 type Headline = readonly [english: string, chinese: string, comparison: Comparison];
 
@@ -24,24 +23,20 @@ function cellOf(results: string, section: string, row: string, column: string): 
 function headlinesOf(results: string): readonly Headline[] {
   const rate = (section: string, load: string, clients: number): Comparison => {
     const cell = (column: string) => cellOf(results, section, `3 | ${load} | ${clients} / ${clients} |`, column);
-    return { figures: cell('ops/s').split('; '), ratios: numbersIn(cell('ratio')) };
+    return { kind: 'rate', ratios: numbersIn(cell('ratio')) };
   };
-  const goal = (section: string, row: string, unit = ''): Comparison => ({
-    figures: ['this build', 'etcd'].map((column) => cellOf(results, section, row, column) + unit),
+  const goal = (section: string, row: string, kind: Comparison['kind'] = 'rate'): Comparison => ({
+    kind,
     ratios: numbersIn(cellOf(results, section, row, 'ratio to etcd')),
   });
   return [
-    ['puts per second, 1 client', '每秒写入数，1 个客户端', rate('throughput', 'put', 1)],
-    ['puts per second, 64 clients', '每秒写入数，64 个客户端', rate('throughput', 'put', 64)],
-    ['puts per second, 256 clients', '每秒写入数，256 个客户端', rate('throughput', 'put', 256)],
-    ["puts per second, 64 clients of etcd's API", '每秒写入数，64 个 etcd API 客户端', rate('etcd-api', 'put', 64)],
-    ['lease renewals per second, 64 clients', '每秒续租数，64 个客户端', rate('leases', 'keep-alive', 64)],
-    ['imported records per second', '每秒导入的记录数', goal('import', 'import of')],
-    [
-      'memory of a lightly loaded leader',
-      '轻负载下领导者的内存',
-      { ...goal('memory', 'the leader', ' MiB'), isLowerBetter: true },
-    ],
+    ['puts, 1 client', '写入，1 个客户端', rate('throughput', 'put', 1)],
+    ['puts, 64 clients', '写入，64 个客户端', rate('throughput', 'put', 64)],
+    ['puts, 256 clients', '写入，256 个客户端', rate('throughput', 'put', 256)],
+    ["puts, 64 clients of etcd's API", '写入，64 个 etcd API 客户端', rate('etcd-api', 'put', 64)],
+    ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
+    ['imports', '导入', goal('import', 'import of')],
+    ['memory of a lightly loaded leader', '轻负载下领导者的内存', goal('memory', 'the leader', 'memory')],
     ['SIGKILL of the leader to the next put', '从 SIGKILL 领导者到下一次写入成功', failoverOf(results)],
   ];
 }
@@ -50,34 +45,24 @@ function headlinesOf(results: string): readonly Headline[] {
 function failoverOf(results: string): Comparison {
   const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', 'SIGKILL', store));
   const [[own = 0, ownLeast = own, ownMost = own] = [], [etcd = 0, least = etcd, most = etcd] = []] = cells.map(numbersIn);
-  const figures = cells.map((cell) => cell.replace(/ \(.*/, ''));
-  return { figures, ratios: [own / etcd, ownLeast / most, ownMost / least], isLowerBetter: true };
+  return { kind: 'time', ratios: [own / etcd, ownLeast / most, ownMost / least] };
 }
 
-const VERDICTS = {
-  en: { equal: 'equal', better: ', better', worse: ', worse' },
-  zh: { equal: '持平', better: '，更好', worse: '，更差' },
+const WORDS = {
+  en: { equal: 'about the same', rate: '# times as fast', memory: '# times as much', time: '# times as long' },
+  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍', time: '耗时是其 # 倍' },
 };
 
-function verdictOf({ figures, isLowerBetter = false, ratios }: Comparison, language: 'en' | 'zh'): string {
+function verdictOf([name, , { kind, ratios }]: Headline, language: 'en' | 'zh'): string {
   const [ratio = 0, least = 0, most = Number.NaN] = ratios;
-  if (figures.length !== 2 || !Number.isFinite(most))
-    throw new Error(`The figures ${figures.join('; ')} of bench/results.md have no ratio with an interval.`);
-  const { better, equal, worse } = VERDICTS[language];
-  if (least <= 1 && most >= 1) return equal;
-  return ratio.toFixed(2) + (ratio < 1 === isLowerBetter ? better : worse);
+  if (!Number.isFinite(most)) throw new Error(`bench/results.md has no ratio with an interval for "${name}".`);
+  const rounded = Number(ratio.toPrecision(2));
+  return (least <= 1 && most >= 1) || rounded === 1 ? WORDS[language].equal : WORDS[language][kind].replace('#', `${rounded}`);
 }
 
 export function headlineTable(results: string, language: 'en' | 'zh'): string {
   const [etcd = 'etcd'] = /etcd \d+(?:\.\d+)+/.exec(readSection(results, 'throughput')) ?? [];
-  const heads = {
-    en: ['what', 'this store', etcd, 'ratio'],
-    zh: ['项目', '本存储', etcd, '两者之比'],
-  };
-  const rows = headlinesOf(results).map(([english, chinese, comparison]) => [
-    language === 'en' ? english : chinese,
-    ...comparison.figures,
-    verdictOf(comparison, language),
-  ]);
+  const heads = { en: ['what', `this store, compared with ${etcd}`], zh: ['项目', `本存储与 ${etcd} 相比`] };
+  const rows = headlinesOf(results).map((headline) => [headline[language === 'en' ? 0 : 1], verdictOf(headline, language)]);
   return table(heads[language], rows);
 }

@@ -16,29 +16,28 @@ it('has no table that the report does not write', () => {
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
 });
 
-function withRenewals(ratio: string, pair = '1,434; 1,518'): string {
-  const row = `| 3 | keep-alive | 64 / 64 | ${ratio} | ${pair} |`;
-  return replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio | ops/s |\n${row}`);
+function withRenewals(ratio: string): string {
+  const row = `| 3 | keep-alive | 64 / 64 | ${ratio} |`;
+  return replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio |\n${row}`);
 }
 
 it.each([
-  ['2.50 (2.10 to 2.90)', '2.50, better'],
-  ['0.54 (0.52 to 0.64, 94 %)', '0.54, worse'],
-  ['1.19 (0.78 to 1.40)', 'equal'],
+  ['2.50 (2.10 to 2.90)', '2.5 times as fast'],
+  ['0.54 (0.52 to 0.64, 94 %)', '0.54 times as fast'],
+  ['1.19 (0.78 to 1.40)', 'about the same'],
 ])('shows the ratio %s as %s', (ratio, shown) => {
-  expect(headlineTable(withRenewals(ratio), 'en')).toContain(`renewals per second, 64 clients | 1,434 | 1,518 | ${shown} |\n`);
+  expect(headlineTable(withRenewals(ratio), 'en')).toContain(`renewals, 64 clients | ${shown} |\n`);
 });
 
-it('calls more memory worse', () => {
+it('shows memory as an amount', () => {
   const section = '| what | this build | etcd | ratio to etcd |\n| the leader | 100 | 50 | 2.00 (1.90 to 2.10) |';
-  expect(headlineTable(replaceSection(read('bench/results.md'), 'memory', section), 'en')).toContain('50 MiB | 2.00, worse |');
+  expect(headlineTable(replaceSection(read('bench/results.md'), 'memory', section), 'en')).toContain(
+    'leader | 2 times as much |',
+  );
 });
 
-it.each([
-  ['2.50 (2.10 to 2.90)', '1,434'],
-  ['2.50 (too few rounds)', '3,000; 1,500'],
-])('refuses to make a row of %j and %j', (ratio, pair) => {
-  expect(() => headlineTable(withRenewals(ratio, pair), 'en')).toThrow('have no ratio');
+it('refuses a ratio without an interval', () => {
+  expect(() => headlineTable(withRenewals('2.50 (too few rounds)'), 'en')).toThrow('has no ratio');
 });
 
 it('refuses results that lack a figure of the README', () => {
