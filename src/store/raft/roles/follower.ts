@@ -28,9 +28,13 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    return asMillis(
-      Math.min(this.#state.mayBeNeededAsLeader ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline),
-    );
+    return asMillis(Math.min(this.#usesTimer ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline));
+  }
+
+  /** A learner does not campaign, but it must notice a silent leader, or it would stay ready and keep its clients. */
+  get #usesTimer(): boolean {
+    const state = this.#state;
+    return state.mayBeNeededAsLeader || (state.leaderHint !== null && state.membership.members.includes(state.id));
   }
 
   /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
@@ -58,7 +62,7 @@ export class RaftFollower extends RaftRoleHandler {
   tick(): void {
     const state = this.#state;
     this.#reads.tick();
-    if (!state.mayBeNeededAsLeader || state.now < state.electionDeadline) return;
+    if (!this.#usesTimer || state.now < state.electionDeadline) return;
     if (mayStandForElection(state)) {
       state.become.campaign('pre-vote', describeMissingLeader(state));
       return;
