@@ -23,6 +23,7 @@ type LimitName =
   | 'uncommittedBytes'
   | 'snapshotPieceBytes'
   | 'inflightPieces'
+  | 'maxInflightPieces'
   | 'heldEntries'
   | 'heldBytes'
   | 'looseEntries'

@@ -50,7 +50,7 @@ export class SnapshotSender {
       return;
     }
     // The queue gets longer than this only while the disk hangs. The Raft core repeats its request for a dropped piece.
-    if (this.#queue.length >= LIMITS.inflightPieces * LIMITS.maxNodes) return;
+    if (this.#queue.length >= LIMITS.maxInflightPieces * LIMITS.maxNodes) return;
     const snapshot = store.offer(piece.snapshot, sendsHistory(piece.to));
     if (piece.offset === 0 && this.#sentWhole.get(piece.to) === index) {
       this.#sentWhole.delete(piece.to);

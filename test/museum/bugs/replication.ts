@@ -350,9 +350,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     edits: [
       {
         file: 'store/raft/roles/leader.ts',
-        find: 'while (canSendEntries(this.#state, progress)) {',
+        find: 'while (canSendEntries(this.#state, progress, this.#throttle)) {',
         replace:
-          'const isBusy = (each: Progress): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress)) {',
+          'const isBusy = (each: Progress): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress, this.#throttle)) {',
       },
     ],
     caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/ },

@@ -32,6 +32,7 @@ import type {
 import { highestQuorumValue, quorumMatchIndex } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
+import { CatchUpThrottle } from './catch-up-throttle.ts';
 import { FollowerTable } from './follower-table.ts';
 import { LeaderReads } from './leader-reads.ts';
 import { LeadershipTransfer } from './leadership-transfer.ts';
@@ -40,7 +41,7 @@ import { MembershipChanger } from './membership-changer.ts';
 import type { Progress } from './progress.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 import { SendPacer } from './send-pacer.ts';
-import { canSendEntries, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
+import { canSendEntries, isFollowerFarBehindCommit, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
 
 export interface LeaderBacklog {
   /** The size of the entries that no majority has received yet. */
@@ -57,6 +58,7 @@ export class RaftLeader extends RaftRoleHandler {
   readonly #transfer: LeadershipTransfer;
   readonly #followers: FollowerTable;
   readonly #pacer: SendPacer;
+  readonly #throttle = new CatchUpThrottle();
   readonly #changer: MembershipChanger;
   #heartbeatAt: Millis;
   #quorumCheckAt: Millis;
@@ -121,6 +123,7 @@ export class RaftLeader extends RaftRoleHandler {
     const hasTooManyBytes = this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes;
     if (hasTooManyEntries || hasTooManyBytes) return { ok: false, reason: 'backlog-full', leader: id };
     this.#pacer.onProposed();
+    this.#throttle.onProposed(this.#state.now, logIndexAfter(log.lastIndex));
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
   }
 
@@ -251,6 +254,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
+    progress.link.onAcknowledged(now, reply.matched);
     this.#transfer.onReply(progress);
   }
 
@@ -284,14 +288,15 @@ export class RaftLeader extends RaftRoleHandler {
     let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
     for (const progress of followers.values()) {
       const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
-      const hasEntries = canSendEntries(this.#state, progress);
+      const hasEntries = canSendEntries(this.#state, progress, this.#throttle);
       if (!mustSendNow && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
       if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers))) hasHeld = true;
       else if (!hasEntries) this.#sendAppend(progress, [], 0);
       else {
-        while (canSendEntries(this.#state, progress)) {
+        while (canSendEntries(this.#state, progress, this.#throttle)) {
           // Followers usually need the same log entries, so one copy serves all.
-          if (shared === null || shared.from !== progress.nextIndex) shared = nextAppendBatch(this.#state, progress);
+          if (shared === null || shared.from !== progress.nextIndex)
+            shared = nextAppendBatch(this.#state, progress, this.#throttle);
           this.#sendAppend(progress, shared.entries, shared.bytes);
         }
       }
@@ -302,7 +307,7 @@ export class RaftLeader extends RaftRoleHandler {
   /** Called after `#sendAppends`, since the pieces leave after the other messages of a turn. */
   #sendPieces(): void {
     for (const progress of this.#followers.byId.values()) {
-      sendSnapshotPieces(this.#state, progress);
+      sendSnapshotPieces(this.#state, progress, this.#throttle);
       if (progress.needsRoundForPieces(this.#state.now)) this.#reads.isInDoubt = true;
     }
   }
@@ -331,6 +336,7 @@ export class RaftLeader extends RaftRoleHandler {
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
     state.verdict = 'committed';
     this.#pacer.onCommitted(reached);
+    this.#throttle.onCommitted(state.now, reached);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
     assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
@@ -370,6 +376,8 @@ export class RaftLeader extends RaftRoleHandler {
     const previous = { index, term: previousTerm };
     outbox.send({ type: 'append-request', from: id, to: progress.id, term, previous, entries, commit, readRound });
     progress.sent(entries.length, bytes, commit, readRound);
+    if (entries.length > 0 && isFollowerFarBehindCommit(this.#state, index))
+      progress.link.onSent(this.#state.now, index + entries.length, progress.inflightBytes);
   }
 
   #createChanger(): MembershipChanger {

@@ -16,6 +16,7 @@ import {
   type Millis,
   type NodeId,
 } from '../../../base/brand.ts';
+import { LinkWindow } from '../../../base/link-window.ts';
 import type { PeerReplicationMode, PeerReplicationStatus } from '../messages.ts';
 import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
 
@@ -66,6 +67,7 @@ export class Progress {
   #doubt: { readonly matchIndex: LogIndex; readonly readRound: number } | null = null;
   #commitSent = asLogIndex(0);
   #snapshotTransfer: SnapshotTransfer | null = null;
+  #link = new LinkWindow();
 
   constructor(id: NodeId, nextIndex: LogIndex, now: Millis) {
     this.id = id;
@@ -87,6 +89,15 @@ export class Progress {
    */
   get acknowledgedBytes(): number {
     return this.#acknowledgedBytes;
+  }
+
+  get inflightBytes(): number {
+    return this.#inflightBytes;
+  }
+
+  /** Measures the link while the peer catches up. Each state begins with a new one, since their positions differ. */
+  get link(): LinkWindow {
+    return this.#link;
   }
 
   /** Whether the peer has rejected an entry that it had acknowledged, so that its match index may be too high. */
@@ -157,6 +168,7 @@ export class Progress {
     this.receivedIndex = lastHeld;
     if (this.#state !== 'replicate') {
       this.#state = 'replicate';
+      this.#link = new LinkWindow();
       this.#snapshotTransfer = null;
       this.#nextIndex = logIndexAfter(asLogIndex(lastHeld));
       this.#commitSent = asLogIndex(0);
@@ -192,6 +204,7 @@ export class Progress {
   onDisconnected(): void {
     if (this.#snapshotTransfer !== null) {
       this.#snapshotTransfer.sent = this.#snapshotTransfer.acknowledged;
+      this.#link.onLost();
       return;
     }
     // A peer that has not answered in this term has the match index 0, and would be sent the whole log or a snapshot from there.
@@ -208,6 +221,7 @@ export class Progress {
     this.#inflight = [];
     this.#inflightBytes = 0;
     this.#acknowledgedBytes = 0;
+    this.#link = new LinkWindow();
   }
 
   /** The snapshot that is being sent to this peer; null if there is none. */
@@ -238,12 +252,14 @@ export class Progress {
       // A late answer may have acknowledged pieces of the snapshot that the peer has lost since.
       sending.acknowledged = Math.min(sending.acknowledged, sending.wanted);
       sending.sent = sending.acknowledged;
+      this.#link.onLost();
     }
     const { acknowledged, sent, snapshot } = sending;
     if (sent >= snapshot.sizeBytes || sent >= acknowledged + maxPieces * pieceBytes) return null;
     if (sent === acknowledged) sending.waitUntil = asMillis(now + timeoutMs);
     const count = Math.min(pieceBytes, snapshot.sizeBytes - sent);
     sending.sent += count;
+    this.#link.onSent(now, sending.sent, sending.sent - acknowledged);
     sending.readRound = this.#readRoundSent;
     return { offset: sent, count };
   }
@@ -263,12 +279,14 @@ export class Progress {
     if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;
     sending.wanted = next;
     if (next > sending.acknowledged) {
+      this.#link.onAcknowledged(now, next);
       sending.acknowledged = next;
       sending.sent = Math.max(sending.sent, next);
       sending.waitUntil = asMillis(now + timeoutMs);
     } else if (next < sending.acknowledged && next === 0) {
       sending.acknowledged = 0;
       sending.sent = 0;
+      this.#link = new LinkWindow();
     }
   }
 
