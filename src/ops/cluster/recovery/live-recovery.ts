@@ -19,6 +19,7 @@ import {
 } from './live-plan.ts';
 import type { MemberCalls, Survey } from './member-calls.ts';
 import { idsOf, losesNothing, Obstacle, originOf } from './plan.ts';
+import { UploadWindow } from './upload-window.ts';
 import { waitForMembers } from './wait-for-members.ts';
 
 export interface LiveRestore {
@@ -119,7 +120,6 @@ function prepareRecovery({ clusterFlags, destroyed }: LiveOptions, plan: LivePla
  * backup, a refusal therefore waits until the whole file is read.
  */
 async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: LivePlan): Promise<Start> {
-  const { attempt, calls } = options;
   const restored = findRestored(plan, restore);
   let refusal: unknown = null;
   const refuse = (error: unknown): null => {
@@ -133,13 +133,14 @@ async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: 
   } catch (error) {
     receiver = refuse(error);
   }
-  let sentBytes = 0;
+  const upload = receiver === null ? null : beginUpload(options, receiver.id);
+  const giveUp = (error: unknown): void => {
+    receiver = refuse(error);
+  };
   const hash = await restore.readBackup(async (bytes) => {
-    if (receiver === null) return;
-    const part = { attempt, offset: sentBytes, bytes: bytes.toString('base64') };
-    if ((await calls.call(receiver.id, 'recovery.upload', part).catch(refuse)) === null) receiver = null;
-    sentBytes += bytes.length;
+    if (receiver !== null) await upload?.send(bytes).catch(giveUp);
   });
+  if (receiver !== null) await upload?.finish().catch(giveUp);
   if (restored?.successor?.backupHash === hash) {
     if (isWorking(plan)) return { begun: restored };
     const changes = formatCountWithNoun(countLaterChanges(restored), 'later change');
@@ -150,6 +151,12 @@ async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: 
   }
   if (receiver === null) throw refusal;
   return { founder: receiver };
+}
+
+function beginUpload({ attempt, calls, clock }: LiveOptions, receiver: NodeId): UploadWindow {
+  return new UploadWindow(clock, (offset, bytes) =>
+    calls.call(receiver, 'recovery.upload', { attempt, offset, bytes: bytes.toString('base64') }),
+  );
 }
 
 /** The best member, if the store has come from a backup, and loading that backup again would be a mistake. */
