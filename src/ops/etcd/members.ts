@@ -1,8 +1,9 @@
 /** Gives each member of an etcd cluster a short name, and an address at which it may be asked. */
-import { lookup } from 'node:dns/promises';
+
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClientDeadline, TIMED_OUT } from '../../client/deadline.ts';
 import type { Member } from '../../store/etcd-proto/generated/messages.ts';
+import { resolveHost } from '../../store/net/shared-lookup.ts';
 import { parseUrlHostAndPort } from '../cluster/connection-steps.ts';
 import { toHex } from './transport/transport.ts';
 
@@ -123,6 +124,6 @@ const LOOKUP_MS = 1_000;
 
 async function resolvesToLoopback(host: string): Promise<boolean> {
   if (host === '' || LOOPBACK.test(host)) return host !== '';
-  const found = await new ClientDeadline(LOOKUP_MS).within(lookup(host).catch(() => null));
-  return found !== TIMED_OUT && LOOPBACK.test(found?.address ?? '');
+  const found = await new ClientDeadline(LOOKUP_MS).within(resolveHost(host).catch(() => null));
+  return found !== TIMED_OUT && LOOPBACK.test(found?.[0]?.address ?? '');
 }

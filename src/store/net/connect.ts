@@ -18,6 +18,7 @@ import {
 } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
+import { lookup } from './shared-lookup.ts';
 import type { FrameSocket } from './socket.ts';
 import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
 
@@ -71,7 +72,7 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       socket = new WebSocket(url, {
         ...webSocketLimitOptions(LIMITS.replyFrameBytes),
         ...webSocketMaskOptions(url),
-        ...(tls ?? {}),
+        ...{ lookup, ...tls },
         ...(node === undefined ? {} : { checkServerIdentity: createCertificateVerifier(node) }),
         headers: handshakeHeadersOf(options),
         followRedirects: false,

@@ -6,6 +6,7 @@ import type { ConnectionTable } from './connection-table.ts';
 import type { ClientIdentity } from './handshake-authenticator.ts';
 import { RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
 import { LIMIT_HEADER } from './rpc/connection-features.ts';
+import { lookup } from './shared-lookup.ts';
 
 /** Shorter than a client's timeout for a connection, so that the client learns where the attempt has failed. */
 const UPSTREAM_TIMEOUT_MS = 1_500;
@@ -54,7 +55,7 @@ export class MemberRelay {
       minVersion: 'TLSv1.3',
       checkServerIdentity: createCertificateVerifier(member),
     } as const;
-    const upstream = request(url.replace(/^ws/, 'http'), { ...trust, agent: false, headers: passedHeadersOf(headers) });
+    const upstream = request(url.replace(/^ws/, 'http'), { ...trust, lookup, agent: false, headers: passedHeadersOf(headers) });
     const timer = setTimeout(
       () => upstream.destroy(new Error(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`)),
       UPSTREAM_TIMEOUT_MS,

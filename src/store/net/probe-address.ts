@@ -5,6 +5,7 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
 import type { AddressAnswer } from '../replica/status.ts';
+import { lookup } from './shared-lookup.ts';
 
 const TIMEOUT_MS = 1_500;
 const MAX_REPLY_LENGTH = 2_048;
@@ -79,7 +80,7 @@ const quote = (text: string): string =>
 
 function exchange({ hostname, port, protocol }: URL, usesTls: boolean, signal: AbortSignal): Promise<Exchange> {
   const host = hostname.replace(/^\[|\]$/g, '');
-  const target = { host, port: Number(port) || (protocol === 'wss:' ? 443 : 80) };
+  const target = { lookup, host, port: Number(port) || (protocol === 'wss:' ? 443 : 80) };
   const name = isIP(host) === 0 && { servername: host };
   const secured = usesTls
     ? process.getBuiltinModule('node:tls').connect({ ...target, ...name, rejectUnauthorized: false })

@@ -5,6 +5,7 @@ import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/deadline.ts';
 import { classifyConnectFailure, describeConnectError } from '../../../store/net/connect-problem.ts';
+import { lookup } from '../../../store/net/shared-lookup.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
 import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
 
@@ -14,11 +15,11 @@ export interface Post {
 }
 
 export class HttpClient {
-  readonly #http = new HttpAgent({ keepAlive: true });
+  readonly #http = new HttpAgent({ keepAlive: true, lookup });
   readonly #https: HttpsAgent;
 
   constructor(tls: TlsOptions) {
-    this.#https = new HttpsAgent({ keepAlive: true, ...tls });
+    this.#https = new HttpsAgent({ keepAlive: true, lookup, ...tls });
   }
 
   /** Sends a POST, or a GET for null. Resolves when the headers of the response have arrived. Throws EtcdCallError. */

@@ -1,6 +1,7 @@
 /** Checks that a node can listen at its address, and resolves the host names of the members. */
 import { createServer, isIP } from 'node:net';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
+import { resolveHost } from '../../net/shared-lookup.ts';
 import type { ResolvedName, StartProblem } from '../../replica/status.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { withinTimeout } from './timeout.ts';
@@ -62,7 +63,7 @@ function compareWithMemberUrl({ id, listen, members }: NodeConfig): readonly Sta
 export function resolveNames(urls: readonly string[], timeoutMs?: number): Promise<ResolvedName[]> {
   const hosts = [...new Set(urls.map(hostNameOf))].filter((host) => host !== '' && isIP(host) === 0);
   const resolveName = (host: string): Promise<ResolvedName> =>
-    withinTimeout(process.getBuiltinModule('node:dns/promises').lookup(host, { all: true }), timeoutMs).then(
+    withinTimeout(resolveHost(host), timeoutMs).then(
       (found) => ({ host, ips: [...new Set(found.map(({ address }) => address))].sort() }),
       (error) => ({ host, ips: [], error: systemErrorCodeOf(error) ?? errorMessageOf(error) }),
     );

@@ -1,0 +1,39 @@
+import { expect, it, vi } from 'vitest';
+import { asMillis } from '../../../src/base/brand.ts';
+import { lookup, shareLookups } from '../../../src/store/net/shared-lookup.ts';
+
+it.each([
+  [0, 0, 2],
+  [5_000, 1_000, 1],
+  [5_000, 3_000, 2],
+])('after an answer that took %d ms and a pause of %d ms, three calls have needed %d lookups', async (tookMs, pauseMs, count) => {
+  let now = 0;
+  const resolve = vi.fn(async () => {
+    now += tookMs;
+  });
+  const shared = shareLookups({ now: () => asMillis(now) }, resolve);
+  await Promise.all([shared('a'), shared('a')]);
+  now += pauseMs;
+  await shared('a');
+  expect(resolve).toHaveBeenCalledTimes(count);
+});
+
+it('asks again after a lookup has timed out', async () => {
+  let now = 0;
+  const shared = shareLookups({ now: () => asMillis(now) }, async () => {
+    now += 10_000;
+    if (now === 10_000) throw new Error('EAI_AGAIN');
+    return 'found';
+  });
+  await expect(shared('a')).rejects.toThrow('EAI_AGAIN');
+  expect(await shared('a')).toBe('found');
+});
+
+it('gives each caller of a shared lookup the form that it has asked for', async () => {
+  const ask = (all: boolean): Promise<unknown> =>
+    new Promise((resolve) => lookup('127.0.0.1', { all }, (...result) => resolve(result)));
+  expect(await Promise.all([ask(true), ask(false)])).toEqual([
+    [null, [{ address: '127.0.0.1', family: 4 }]],
+    [null, '127.0.0.1', 4],
+  ]);
+});
