@@ -42,7 +42,7 @@ export class ServedCluster {
     return [...this.cluster.nodes.values()];
   }
 
-  find(role: 'leader' | 'follower'): SimNode {
+  find(role: 'leader' | 'follower' | 'learner'): SimNode {
     const node = this.nodes.find(({ replica }) => replica?.coreStatus().role === role);
     assert(node !== undefined, 'a node has the role', () => role);
     return node;

@@ -1,22 +1,30 @@
 /**
- * One node of three has a fault while clients use it. Within ten seconds, each of them is served or gets an error on which it tries
- * another node. If the node is still ready by then, it serves all of them.
+ * One of three voters, or a learner, has a fault while clients use it. Within ten seconds, each of them is served or gets an error on
+ * which it tries another node. If the node is still ready by then, it serves all of them. Otherwise it fires an alert.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
+import { SimMemberChangeInjector } from '../../../src/lab/sim/faults/member-change-injector.ts';
+import type { SimClusterOptions } from '../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../../src/store/fault/plan.ts';
 import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
 import { HALT_CAUSES, type Halt, isVerdict, RECOVERY_HALTS } from '../../../src/store/replica/halt.ts';
+import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
 import { MESSAGE_KINDS } from '../../../src/store/replica/trace.ts';
+import { expectAlertFor, type Scrape, scrape } from '../../support/alerts.ts';
+import { isInstalled, needs } from '../../support/programs.ts';
 import { searchCases, searchSize } from '../../support/search-size.ts';
 import { BUSY_KEY, isReady, ServedCluster } from '../../support/served-cluster.ts';
+import { delayNames, RESOLVER_TIMEOUT_MS } from '../../support/sim-names.ts';
 
 const LIMIT_MS = 10_000;
 const LONG_MS = 600_000;
 /** etcd's Go client repeats a write only after this text (isSafeRetryMutableRPC). */
 const REPEATED_BY_CLIENTS = 'there is no connection available';
+const HAS_PROMTOOL = isInstalled('promtool');
+const ROLES = ['leader', 'follower', 'learner'] as const;
 
 type Inject = (node: SimNode, world: ServedCluster) => void;
 
@@ -24,6 +32,7 @@ interface Fault {
   readonly inject: Inject;
   /** A silent node cannot answer at all. One that is cut off keeps the waits that require no leader, as etcd does. */
   readonly exception?: 'silent' | 'cut-off';
+  readonly options?: Partial<SimClusterOptions>;
 }
 
 function link(directions: readonly ('from' | 'to')[], ...effects: readonly Partial<LinkFault>[]): Inject {
@@ -47,6 +56,28 @@ function halt(reason: Halt): Fault {
       node.replica.suspension = reason;
       firewall(node, world);
     } else node.replica?.halt(reason);
+  };
+  return { inject };
+}
+
+/** The node is down for two seconds, and then needs a snapshot, of which it gets 2 KB in a second. The history repeats the value. */
+function returnFarBehind(valueBytes: number): Required<Omit<Fault, 'exception'>> {
+  const inject: Inject = (node, world) => {
+    node.crash();
+    void world.kv.put('missed', 'x'.repeat(valueBytes));
+    link(['to'], { delayMs: [100, 100] })(node, world);
+    world.cluster.queue.after(2_000, () => node.start());
+  };
+  const limits = { snapshotPieceBytes: 200, inflightPieces: 1, maxInflightPieces: 1 };
+  return { inject, options: { snapshotPolicy: frequentSnapshotPolicy(10), replicaSettings: { limits } } };
+}
+
+/** Names matter only for new connections, so the node restarts. */
+function slowNames(whose: 'own' | 'all', delay: number | 'never'): Fault {
+  const inject: Inject = (node, { cluster, nodes }) => {
+    delayNames(cluster, Object.fromEntries((whose === 'own' ? [node] : nodes).map(({ id }) => [id, delay])));
+    node.crash();
+    node.start();
   };
   return { inject };
 }
@@ -75,6 +106,10 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       node.crash();
     },
   },
+  'a return from far behind': returnFarBehind(100_000),
+  'a name that resolves slowly': slowNames('own', 3_500),
+  'a name that never resolves': slowNames('own', 'never'),
+  'a slow name server': slowNames('all', 1_500),
   'an orderly stop': { inject: (node) => void node.terminate() },
   'a power loss': { inject: (node) => node.losePower(), exception: 'silent' },
   'a pause': { inject: (node) => node.pause(), exception: 'silent' },
@@ -93,7 +128,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   ...Object.fromEntries(HALT_CAUSES.map((cause) => [`the halt ${cause}`, halt({ cause })])),
   ...Object.fromEntries(RECOVERY_HALTS.map((recovery) => [`the halt ${recovery}`, halt({ cause: 'log-conflict', recovery })])),
 };
-const QUICK_FAULTS = ['a full disk', 'a crash while all disks are slow', 'the halt replaced-cluster'];
+const QUICK_FAULTS = ['a full disk', 'a crash while all disks are slow', 'a return from far behind', 'the halt replaced-cluster'];
 
 /** Each resolves with a result or an error. */
 type Calls = Readonly<Record<string, Promise<unknown>>>;
@@ -150,9 +185,8 @@ function beginWaits(world: ServedCluster, node: SimNode, lease: number, { except
   return { ...withLeader, Watch: watchEtcdPort(world, node, false), Lock: lock };
 }
 
-async function checkClients(world: ServedCluster, role: 'leader' | 'follower', fault: Fault): Promise<void> {
+async function checkClients(world: ServedCluster, sick: SimNode, fault: Fault): Promise<void> {
   const { kv, nodes } = world;
-  const sick = world.find(role);
   const { id: lease } = await kv.grantLease(LONG_MS);
   await kv.put('lock/holder', '');
   await world.sleep(200);
@@ -177,20 +211,76 @@ async function checkClients(world: ServedCluster, role: 'leader' | 'follower', f
   await world.keepWriting(LIMIT_MS, 500);
   expect((await Promise.all(early)).flat()).toEqual([]);
 
-  expect(nodes.filter((node) => node !== sick).map(isReady)).toEqual([true, true]);
+  expect(nodes.filter((node) => node !== sick && !isReady(node)).map(({ id }) => id)).toEqual([]);
   const late = callAll((outcome, node) => (isReady(node) ? isServed(outcome) : isServedOrSentOn(outcome)));
   expect((await Promise.all([...late, findFailures(world, callOwnPort(world), isServed)])).flat()).toEqual([]);
-  if (sick.replica !== null && (sick.replica.isStuck || sick.replica.notServing !== null))
+  if (sick.replica !== null && (sick.replica.isStuck || sick.replica.isLagging || sick.replica.notServing !== null))
     expect(await world.etcd(sick, true).unary('Put', { key: Buffer.of(1) }, 100)).toMatchObject({ message: REPEATED_BY_CLIENTS });
 }
 
-describe.each(['leader', 'follower'] as const)('the clients of a %s are not held up by', (role) => {
+async function addLearner(world: ServedCluster): Promise<void> {
+  new SimMemberChangeInjector(world.cluster, () => {}).add(world.cluster.unusedNodeId, true);
+  while (!world.nodes.every(isReady)) await world.sleep(100);
+}
+
+async function scrapeUnderLoad(world: ServedCluster, count: number, intervalMs: number): Promise<Scrape[]> {
+  const scrapes: Scrape[] = [];
+  for (; scrapes.length < count; await world.keepWriting(intervalMs, 500)) scrapes.push(scrape(world.nodes));
+  return scrapes;
+}
+
+describe.each(ROLES)('the clients of a %s are not held up by', (role) => {
   const names = searchCases(Object.keys(FAULTS), QUICK_FAULTS);
   it.each(Object.entries(FAULTS).filter(([name]) => names.includes(name)))('%s', async (_, fault) => {
     for (let seed = 1; seed <= searchSize(5); seed += 1) {
       // Small segments leave a full disk little room.
-      const options = { random: createSeededRandom(seed), segmentBytes: 8_192 };
-      await ServedCluster.run((world) => checkClients(world, role, fault), options);
+      const options = { random: createSeededRandom(seed), segmentBytes: 8_192, ...fault.options };
+      const unready = new Map<string, readonly Scrape[]>();
+      await ServedCluster.run(async (world) => {
+        if (role === 'learner') await addLearner(world);
+        const sick = world.find(role);
+        await checkClients(world, sick, fault);
+        if (!isReady(sick) || fault.exception === 'silent') unready.set(sick.id, await scrapeUnderLoad(world, 4, 500));
+      }, options);
+      // The state lasts, so each scrape stands for a minute.
+      if (HAS_PROMTOOL) for (const [id, scrapes] of unready) await expectAlertFor(id, scrapes, 60);
     }
   });
 });
+
+it('fires no alert for a restart that catches up within a minute', needs('promtool'), async () => {
+  const { inject, options } = returnFarBehind(50_000);
+  let scrapes: readonly Scrape[] = [];
+  await ServedCluster.run(async (world) => {
+    inject(world.find('follower'), world);
+    await world.keepWriting(1_900);
+    scrapes = await scrapeUnderLoad(world, 14, 5_000);
+  }, options);
+  const isBehind = scrapes.map((statuses) => [...statuses.values()].some((status) => status?.isCatchingUp));
+  expect([isBehind[10], isBehind[12]]).toEqual([true, false]);
+  await expectAlertFor(null, scrapes, 5);
+});
+
+// A new process cannot know which names are silent, so two of them occupy its resolver once.
+it.each([
+  [1, 3, 2_000],
+  [2, 5, RESOLVER_TIMEOUT_MS + 3_000],
+])('regains its quorum while the names of %d of %d nodes are silent', (silent, nodes, restartMs) =>
+  ServedCluster.run(
+    async (world) => {
+      const { cluster, kv } = world;
+      const [stopped, [node = expect.fail(), ...others]] = [world.nodes.slice(0, silent), world.nodes.slice(silent)];
+      delayNames(cluster, Object.fromEntries(stopped.map(({ id }) => [id, 'never'])));
+      for (const each of stopped) each.crash();
+      await world.sleep(33_000);
+      for (const { id } of others) cluster.network.reset(node.id, id);
+      await kv.put('after a reset', '', { deadlineMs: 2_000 });
+      node.crash();
+      node.start();
+      await world.sleep(restartMs);
+      expect([node, ...others].every(isReady)).toBe(true);
+      await kv.put('after a restart', '');
+    },
+    { nodes },
+  ),
+);

@@ -111,6 +111,15 @@ describe('no node becomes unready', () => {
     }),
   );
 
+  it('while the quorum depends on a follower with a slow disk', () =>
+    ServedCluster.run(async (world) => {
+      world.find('follower').crash();
+      world.find('follower').disk.slow([3_000, 3_000]);
+      const unready = collect(world, (node) => node.isRunning && !isReady(node));
+      await world.keepWriting(20_000);
+      expect(unready).toEqual(new Set());
+    }));
+
   it('while all disks are full', () =>
     ServedCluster.run(async (world) => {
       for (const { id } of world.nodes) await world.kv.put(id, '');
@@ -125,6 +134,50 @@ describe('no node becomes unready', () => {
       }
     }));
 });
+
+it('lets a lagging node refuse new calls and keep its open ones, and serves a client with one endpoint again afterwards', () =>
+  ServedCluster.run(
+    async (world) => {
+      const { kv } = world;
+      const node = world.find('follower');
+      const etcd = world.etcd(node);
+      const own = world.machine.connect(undefined, { endpoints: world.machine.endpoints.filter(({ id }) => id === node.id) });
+      const { id: ID } = await kv.grantLease(600_000);
+      await kv.put('lock/holder', '');
+      const lock = etcd.unary('Lock', { name: Buffer.from('lock'), lease: ID }, 600_000);
+      const [renewed, watched]: [unknown[], unknown[]] = [[], []];
+      const watch = etcd.start('Watch', 600_000, ({ events }) => watched.push(...events));
+      watch.send({ create_request: { key: Buffer.from('lock/holder') } });
+      await world.sleep(200);
+      const stuck = collect(world, isStuck);
+      node.disk.slow([900, 900]);
+      await world.keepWriting(4_500);
+      expect(isReady(node)).toBe(true);
+      await kv.delete('lock/holder');
+      expect(await etcd.unary('Put', { key }, 2_500)).toHaveProperty('header');
+      expect(isReady(node)).toBe(false);
+
+      etcd.start('LeaseKeepAlive', 60_000, ({ TTL }) => renewed.push(TTL)).send({ ID });
+      expect(await etcd.unary('Put', { key }, 100)).toMatchObject({ code: 14 });
+      expect(await etcd.unary('Range', { key }, 100)).toMatchObject({
+        code: 14,
+        message: expect.stringContaining('catching up'),
+      });
+      expect(await etcd.unary('Range', { key, serializable: true }, 100)).toMatchObject({ count: 1 });
+      const { revision } = await own.put(BUSY_KEY, '');
+      for (const _ of world.nodes)
+        expect(await own.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({ revision });
+      await world.sleep(100);
+      expect([renewed, isReady(node)]).toEqual([[600], false]);
+
+      node.disk.slow([1, 1]);
+      expect(await lock).toHaveProperty('key');
+      expect(await etcd.unary('Put', { key }, 100)).toHaveProperty('header');
+      expect([isReady(node), watched.length, stuck]).toEqual([true, 1, new Set()]);
+    },
+    // With this window, the slow disk takes in fewer entries than are written.
+    { replicaSettings: { limits: { inflightAppends: 1, appendEntries: 10 } } },
+  ));
 
 describe('a node that needs a snapshot', () => {
   const run = (test: (world: ServedCluster, node: SimNode) => Promise<void>): Promise<void> =>

@@ -40,6 +40,8 @@ type Answer = (GateVerdict & { readonly ok: false }) | { readonly ok: true; read
 export class SimPorts {
   /** Whether a machine finds the port of another one closed, although a node listens there. */
   isClosedTo: (from: string, to: string) => boolean = () => false;
+  /** Calls `done` when a process has resolved the name of a machine, which may be never. */
+  resolveName: (owner: SimProcess, host: string, done: () => void) => void = (_owner, _host, done) => done();
   readonly #network: SimCarrier;
   readonly #ports = new Map<string, Port>();
   readonly #sockets = new Set<SimSocket>();
@@ -137,9 +139,10 @@ export class SimPorts {
       take(near);
     };
     const request = requestOf(owner.machine, address, options);
-    this.#network.transmit(near.link, () => {
+    const arrive = (): void => {
       if (isWaiting && owner.isAlive) this.#accept(near.other, request, onAnswer);
-    });
+    };
+    this.resolveName(owner, address.hostname, () => this.#network.transmit(near.link, arrive));
   }
 
   #createConnection(owner: SimProcess, target: string): SimSocket {

@@ -1,19 +1,16 @@
 /** Feeds the pages that a node really prints to promtool: each alert must fire for its trouble, and none for a healthy node. */
 
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LazyMetrics } from '../../../../src/store/node/report/lazy-metrics.ts';
 import { NodeMetrics } from '../../../../src/store/node/report/metrics.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
+import { labelled, RULES, runRuleTests, samplesOf } from '../../../support/alerts.ts';
 import { fakeStatus } from '../../../support/fake-picture.ts';
 import { needs } from '../../../support/programs.ts';
 
-const RULES = resolve(import.meta.dirname, '../../../../monitoring/alerts.yml');
 const DAY_MS = 86_400_000;
 const n2 = asNodeId('n2');
 
@@ -65,9 +62,6 @@ const SHED_CASES: readonly (readonly [string, Case])[] = [
   ['', { shedCalls: 49, work: (metrics) => serve(metrics, 951) }],
 ];
 
-const samplesOf = (page: string): ReadonlyMap<string, number> =>
-  new Map([...page.matchAll(/^((?:etcd|raftkv)_\S+) (\S+)$/gm)].map(([, name = '', value]) => [name, Number(value)]));
-
 /** Twenty minutes of series, each continuing as it changed between two pages. */
 async function seriesOf({ isDown, shedCalls = 0, status, work }: Case) {
   const admission = { refused: 0, refusedLately: 0 };
@@ -76,8 +70,6 @@ async function seriesOf({ isDown, shedCalls = 0, status, work }: Case) {
   work?.(metrics);
   admission.refused += shedCalls;
   const samples = isDown ? [] : [...samplesOf(await metrics.text())];
-  const labelled = (name: string): string =>
-    `${name.includes('{') ? `${name.slice(0, -1)},` : `${name}{`}job="raftkv",instance="n1"}`;
   return [
     { series: labelled('up'), values: `${isDown ? 0 : 1}+0x20` },
     ...samples.map(([name, value]) => ({ series: labelled(name), values: `${value}+${value - (before.get(name) ?? 0)}x20` })),
@@ -90,8 +82,6 @@ it('has a case for each alert', () => {
 });
 
 it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftkv-alerts-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const tests = [...Object.entries(CASES), ...SHED_CASES].map(async ([alerts, each]) => ({
     name: alerts,
     interval: '1m',
@@ -104,10 +94,7 @@ it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
       },
     ],
   }));
-  const file = join(folder, 'test.yml');
-  writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests: await Promise.all(tests) }));
-  const { status, stderr, stdout } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  expect(status, `${stdout}${stderr}`).toBe(0);
+  runRuleTests(await Promise.all(tests));
 });
 
 it('counts each refusal once by its cause, and as a failed request unless a handler has counted it', async () => {
