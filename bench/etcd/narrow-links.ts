@@ -5,16 +5,13 @@
  * Needs Linux, etcd, `unshare`, `ip` and `tc`. It runs in a network namespace of its own, and changes no interface of the machine.
  * Exit code 3 if this store holds an election or completes fewer writes.
  */
-import { execFileSync, fork } from 'node:child_process';
-import { once } from 'node:events';
-import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS } from '../../src/base/limits.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { BROKEN_BOUND_EXIT_CODE, formatFigure, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
-import { etcdMissing } from './etcd-cluster.ts';
+import { narrow, runInNamespace } from './namespace.ts';
 
 interface Load {
   readonly mbits: number;
@@ -35,20 +32,6 @@ const { values } = argumentsOf(import.meta.filename, {
 });
 const PAUSE_AFTER_ERROR_MS = 100;
 const cleanup = new Cleanup();
-
-const tc = (line: string): void => void execFileSync('tc', line.split(' '));
-
-/** Limits all traffic except that of the client ports. Returns the function that lifts the limit. */
-function narrow(mbits: number, clientUrls: readonly string[]): () => void {
-  tc('qdisc add dev lo root handle 1: htb default 2');
-  for (const id of ['1:1', '1:2'])
-    tc(`class add dev lo parent 1: classid ${id} htb rate 100gbit burst 1m cburst 1m quantum 65536`);
-  tc(`qdisc add dev lo parent 1:2 tbf rate ${mbits}mbit burst ${2 + mbits}k latency 100ms`);
-  for (const url of clientUrls)
-    for (const end of ['sport', 'dport'])
-      tc(`filter add dev lo parent 1: u32 match ip ${end} ${new URL(url).port} 0xffff flowid 1:1`);
-  return () => tc('qdisc del dev lo root');
-}
 
 async function measure(store: Contender, { mbits, valueBytes, writers }: Load): Promise<Outcome> {
   const client = await store.open();
@@ -87,7 +70,6 @@ function loadsAt(mbits: number): readonly Load[] {
 }
 
 async function compare(): Promise<void> {
-  execFileSync('ip', ['link', 'set', 'lo', 'up', 'mtu', '1500']);
   const { electionMs, heartbeatMs } = LIMITS;
   Object.assign(process.env, { ETCD_HEARTBEAT_INTERVAL: heartbeatMs, ETCD_ELECTION_TIMEOUT: electionMs, ETCD_PRE_VOTE: true });
   const figures = ['completed', 'failed', 'elections'] as const;
@@ -102,17 +84,4 @@ async function compare(): Promise<void> {
   }
 }
 
-const missing = etcdMissing();
-if (missing !== null) {
-  console.error(missing);
-  process.exit(2);
-}
-// A new namespace has no interface that is up.
-if (Object.keys(networkInterfaces()).length > 0) {
-  const execArgv = ['--net', '--map-root-user', process.execPath];
-  const child = fork(import.meta.filename, process.argv.slice(2), { execPath: 'unshare', execArgv, detached: true });
-  const closed = once(child, 'close');
-  child.on('message', (result) => process.send?.(result));
-  cleanup.add(() => child.kill() && closed);
-  process.exitCode = (await closed)[0] ?? 1;
-} else await compare().finally(() => cleanup.run());
+await runInNamespace(import.meta.filename, cleanup, compare);
