@@ -42,6 +42,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     idle: [{ command: `figures idle --nodes 5 ${trials} --seconds ${2 * seconds}`, seconds: 70 + 2 * rounds * seconds }],
     overload: [{ command: 'overload', times: rounds, seconds: 95 }],
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
+    'catch-up': [{ command: 'catch-up', seconds: 60 }],
     restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) }],
     commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
   };
