@@ -11,6 +11,11 @@ const MAX_REMEMBERED = 256;
 /** Number of occurrences of a log line that are all written. Of the later ones only some are. */
 const WRITTEN_IN_FULL = 4;
 
+const MINUTE_MS = 60_000;
+/** The most lines of one message and of one level in a minute. A flood of one message thus leaves room for the others. */
+const MAX_LINES_PER_MESSAGE = 200;
+const MAX_LINES_PER_LEVEL = 400;
+
 interface RepeatedLine {
   count: number;
   lastAt: number;
@@ -24,9 +29,19 @@ export function createQuietLogger(
   log: NodeLogger,
   now: () => number,
   lowest: LogLevel = 'info',
-  kindOf: (detail: Readonly<Record<string, unknown>>) => string = ({ role, status, hint, reason }) =>
-    JSON.stringify([role, status, hint, reason]),
+  kindOf: (detail: Readonly<Record<string, unknown>>) => string = ({
+    role,
+    status,
+    hint,
+    reason,
+    peer,
+    term,
+    leader,
+    state,
+    file,
+  }) => JSON.stringify([role, status, hint, reason, peer, term, leader, state, file]),
 ): NodeLogger {
+  const write = limitLinesPerMinute(log, now);
   const seen = new Map<string, RepeatedLine>();
   return (level, message, detail = {}) => {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(lowest)) return;
@@ -37,7 +52,30 @@ export function createQuietLogger(
     seen.delete(key);
     seen.set(key, { count, lastAt: now() });
     if (seen.size > MAX_REMEMBERED) seen.delete(seen.keys().next().value ?? key);
-    if (count <= WRITTEN_IN_FULL || message === RELOADED_MESSAGE) log(level, message, detail);
-    else if (Number.isInteger(Math.log2(count))) log(level, message, { ...detail, repeated: count });
+    if (message === RELOADED_MESSAGE) log(level, message, detail);
+    else if (count <= WRITTEN_IN_FULL) write(level, message, detail);
+    else if (Number.isInteger(Math.log2(count))) write(level, message, { ...detail, repeated: count });
+  };
+}
+
+/** The next line that is written has the number of the lines that were left out in `omitted`. */
+function limitLinesPerMinute(log: NodeLogger, now: () => number): NodeLogger {
+  const written = new Map<string, number>();
+  let minuteEndsAt = Number.NEGATIVE_INFINITY;
+  let omitted = 0;
+  return (level, message, detail) => {
+    if (now() >= minuteEndsAt) {
+      minuteEndsAt = now() + MINUTE_MS;
+      written.clear();
+    }
+    const key = `${level} ${message}`;
+    const [ofLevel, ofMessage] = [written.get(level) ?? 0, written.get(key) ?? 0];
+    if (ofLevel >= MAX_LINES_PER_LEVEL || ofMessage >= MAX_LINES_PER_MESSAGE) {
+      omitted += 1;
+      return;
+    }
+    written.set(level, ofLevel + 1).set(key, ofMessage + 1);
+    log(level, message, omitted === 0 ? detail : { ...detail, omitted });
+    omitted = 0;
   };
 }
