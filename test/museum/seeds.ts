@@ -17,6 +17,7 @@ const PLAIN = {
   folders: false,
   hardship: null,
   bursts: false,
+  aged: false,
   shortPauses: false,
   variesClients: false,
 } as const;

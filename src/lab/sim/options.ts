@@ -11,6 +11,7 @@ import {
   TRANSACTIONS_RAFT_FEATURE,
   WIDE_RAFT_FEATURE,
 } from '../../store/raft/members/features.ts';
+import { AGED_SESSION_LIMITS } from './clients/aged-load.ts';
 import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
 import { drawLimitedTokens } from './clients/client-settings.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
@@ -58,6 +59,8 @@ export interface SimOptions {
   readonly programs: LastClientFault | null;
   /** Whether one more client overlaps its writes (clients/bursts). Such a seed also has orderly stops and a full quota. */
   readonly bursts?: boolean;
+  /** Whether ended clients fill the sessions, the kept replies and the history before the faults begin (clients/aged-load.ts). */
+  readonly aged?: boolean;
   /** Whether about half of the clients have a limited token, and about half end their calls by a signal (client-settings.ts). */
   readonly variesClients: boolean;
   /** The deadline of each call of a caller. */
@@ -136,6 +139,8 @@ export interface SimOptionOverrides {
   readonly folders?: boolean | WrongFolders;
   /** Default: some seeds draw one. */
   readonly hardship?: Hardship | null;
+  /** Whether the cluster is aged: in every seed that allows it (true), in none (false), or in some (absent). */
+  readonly aged?: boolean;
   /** Default: most seeds have bursts. */
   readonly bursts?: boolean;
   /** Default: some seeds have short pauses. */
@@ -225,7 +230,17 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return addBursts(addEtcdRoom(complete(usual, overrides)), overrides);
+  return addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides);
+}
+
+/** Only a cluster that serves before its faults can age. A seed that has drawn its own limits keeps them. */
+function addAge(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
+  const { differences, limits, memberLimits, quotaBytes, seed } = options;
+  const { aged = createSeededRandom(seed).fork('aged').next() < 0.15 } = overrides;
+  const hasUsualLimits =
+    memberLimits === DEFAULT_SIM_REPLICA_LIMITS && limits.inflightPieces === undefined && quotaBytes === null;
+  if (!aged || !hasUsualLimits || differences.wrongList !== null) return options;
+  return { ...options, aged, memberLimits: { ...memberLimits, sessionLimits: AGED_SESSION_LIMITS } };
 }
 
 function addEtcdRoom(options: SimOptions): SimOptions {
@@ -471,6 +486,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ],
     ['limited tokens', describeLimitedTokens(options)],
     ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
+    ['aged', options.aged ? 'yes' : 'no'],
     ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],

@@ -10,6 +10,7 @@ import { createSeededRandom } from '../../base/random.ts';
 import { LinearizabilityChecker } from '../../check/linearizability-checker.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
 import type { SnapshotPolicy } from '../../store/replica/snapshotter.ts';
+import { AgedLoad } from './clients/aged-load.ts';
 import { BinaryKeyLoad } from './clients/binary-key-load.ts';
 import { BurstLoad } from './clients/bursts/burst-load.ts';
 import { drawLimitedTokens } from './clients/client-settings.ts';
@@ -109,6 +110,7 @@ class Simulation {
   readonly #workload: SimWorkload;
   readonly #programs: ProgramLoad | null;
   readonly #bursts: BurstLoad | null;
+  readonly #aged: AgedLoad | null;
   readonly #snapshots: SnapshotMonitor;
   readonly #binaryKeys: BinaryKeyLoad | null;
   readonly #etcd: EtcdLoad | null;
@@ -175,6 +177,7 @@ class Simulation {
     this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
     this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), options, note) : null;
     this.#etcd = ports && new EtcdLoad({ ...programs, ports, random: random.fork('etcd') });
+    this.#aged = options.aged ? new AgedLoad(cluster, random.fork('aged load')) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
   }
 
@@ -192,6 +195,7 @@ class Simulation {
       // In the other seeds, faults begin while the nodes still ask each other whether their cluster is new.
       if (!firstStart.isConfirmed && !aimsFaults)
         await this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
+      if (this.#aged !== null) await this.#untilDone('a new cluster serves short programs', this.#aged.age());
       this.#injector.schedule(this.#schedule);
       await this.#cluster.pass(seconds * 1_000);
       await this.#recover();
@@ -244,6 +248,7 @@ class Simulation {
     );
     this.#convergenceMs = this.#cluster.queue.now - quietAt;
     await this.#waitForLeases();
+    await this.#retryThroughFailover();
     await floodNarrowLinks(this.#cluster, this.#setting.options.distances);
     await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
     await this.#refillAtDistance();
@@ -313,6 +318,15 @@ class Simulation {
     const fault = this.#setting.options.programs;
     if (this.#programs === null || fault === null) return;
     assert(await this.#programs.finish(fault, () => this.#crashLeader()), 'all pending operations finish');
+  }
+
+  async #retryThroughFailover(): Promise<void> {
+    if (this.#aged === null) return;
+    await this.#untilDone(
+      'an aged cluster serves a new client',
+      this.#aged.checkRetry(() => this.#crashLeader()),
+    );
+    await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
   /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
@@ -416,6 +430,15 @@ class Simulation {
     const limitMs = PROGRESS_MS * this.#slowdown;
     this.#hasTimedOut = !(await this.#cluster.until(done, limitMs));
     assert(!this.#hasTimedOut, what, () => ({ limitMs, nodes: this.#cluster.nodeSummaries() }));
+  }
+
+  async #untilDone(what: string, work: Promise<void>): Promise<void> {
+    let isDone = false;
+    void Promise.allSettled([work]).then(() => {
+      isDone = true;
+    });
+    await this.#until(what, () => isDone);
+    await work;
   }
 
   #checkEnd(): void {

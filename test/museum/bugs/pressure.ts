@@ -29,6 +29,13 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: /^a leader refuses what it cannot commit/, distant: true },
   },
   {
+    name: 'ended-clients-keep-their-replies',
+    title: 'The last replies of ended clients fill the room for retries for good',
+    source: 'release 0.8.0',
+    edits: [{ file: 'store/replica/reply-room.ts', find: 'if (claim.units <= 0) return [];', replace: 'return [];' }],
+    caught: { by: 'simulation', breaks: /^ended clients leave room/, isOrdinary: true, suits: ({ aged }) => aged === true },
+  },
+  {
     name: 'retry-appended-again',
     title: 'The leader forgets an entry when its call times out, and appends the retry too',
     source: 'release 0.5.0',
