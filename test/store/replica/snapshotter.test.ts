@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm, type LogIndex } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asRevision, asTerm, type LogIndex } from '../../../src/base/brand.ts';
+import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import type { SentSnapshot, SnapshotStore } from '../../../src/store/replica/ports.ts';
 import {
+  frequentSnapshotPolicy,
   type SnapshotPolicy,
   Snapshotter,
   staggeredSnapshotPolicy,
@@ -16,7 +18,12 @@ const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
  * The indices at which a node takes its snapshots while it applies so many entries, each on its disk at once; up to the entry `busyTo` it
  * has more urgent things to do.
  */
-function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): number[] {
+function takenAt(
+  policy: Partial<SnapshotPolicy>,
+  entries: number,
+  busyTo = 0,
+  replies: readonly KvCommandReply[] = [],
+): number[] {
   const taken: number[] = [];
   let applied = asLogIndex(0);
   let newest: StoredSnapshot | null = null;
@@ -62,7 +69,7 @@ function takenAt(policy: Partial<SnapshotPolicy>, entries: number, busyTo = 0): 
   const machine = new KvMachine();
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
-    snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never);
+    snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never, replies);
     snapshotter.takeIfDue(machine, applied);
   }
   return taken;
@@ -86,6 +93,18 @@ describe('members with staggered snapshots', () => {
       [20, 40, 60],
       [10, 30, 50],
     ]);
+  });
+});
+
+describe('entries that change many keys', () => {
+  const revision = asRevision(1);
+  it.each<[string, KvCommandReply]>([
+    ['puts', { type: 'transaction', succeeded: true, revision, results: Array(100).fill({ type: 'put' }) }],
+    ['a deleted range', { type: 'transaction', succeeded: true, revision, results: [{ type: 'delete', deleted: 100 }] }],
+    ['an ended lease', { type: 'revoked', revoked: true, revision, deleted: 100 }],
+  ])('make a snapshot due through %s, unless snapshotEntries is set', (_, reply) => {
+    expect(takenAt({}, 4_500, 0, [reply])).toEqual([2_000, 4_000]);
+    expect(takenAt(frequentSnapshotPolicy(3_000), 4_500, 0, [reply])).toEqual([3_000]);
   });
 });
 

@@ -106,7 +106,9 @@ export const NodeConfig = z.strictObject({
     .int()
     .min(1)
     .optional()
-    .describe(`Log entries between two snapshots. Default: ${LIMITS.snapshotEntries}, or more for a large store.`),
+    .describe(
+      `Log entries between two snapshots. Default: ${LIMITS.snapshotEntries}, more for a large store, and fewer if they change many keys or memory is short.`,
+    ),
   historyChanges: z
     .int()
     .min(0)
