@@ -4,6 +4,7 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { bindingOfKey, copy, intercepted, perform } from '../actions/keys.ts';
 import { isMoveKey, moveBy } from '../actions/list.ts';
 import { keyName } from '../input/key-input.ts';
+import { dropSeenAnswer } from '../state/answer.ts';
 import { type List, overlayOf, registry, viewOf } from '../state/pane.ts';
 import { closed, type OverlayState, type State } from '../state/state.ts';
 import { interrupt } from './general-keys.ts';
@@ -12,6 +13,11 @@ const WHEEL_ROWS = 3;
 
 /** Null if the key has no function. */
 export function routeKey(state: State, key: LineEditorInputEvent): State | null {
+  const next = passKey(state, key);
+  return next && dropSeenAnswer(next, state);
+}
+
+function passKey(state: State, key: LineEditorInputEvent): State | null {
   const name = keyName(key);
   if (name === 'ctrl-c') return interrupt(state);
   if (name === 'f1') return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');

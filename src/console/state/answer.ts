@@ -2,6 +2,7 @@
 
 import { measureTextWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { ERROR_MARK } from '../../ops/commands/failure.ts';
+import { overlayOf } from './pane.ts';
 import { slot } from './slot.ts';
 import type { State, TranscriptEntry } from './state.ts';
 
@@ -20,6 +21,13 @@ export const keepsAnswers = ({ debug, size }: State): boolean => debug === null 
 export function shownAnswer(state: State): TranscriptEntry | undefined {
   const { id } = lastAnswer.get(state);
   return id === null || !keepsAnswers(state) ? undefined : state.transcript.findLast((entry) => entry.id === id);
+}
+
+/** A success goes when a key or a click leads from `before` to another view, or to a page that replaces the view. */
+export function dropSeenAnswer(state: State, before: State): State {
+  const hasLeft = state.view !== before.view || (overlayOf(state)?.isFull && state.overlay?.type !== before.overlay?.type);
+  const seen = hasLeft ? shownAnswer(before) : undefined;
+  return seen?.result?.exit === 0 && seen.id === lastAnswer.get(state).id ? lastAnswer.reset(state) : state;
 }
 
 /** The lines of an answer as one text. Null if it does not fit into `ANSWER_ROWS`, or wrapping would change it. */

@@ -86,3 +86,25 @@ it.each([
 ])('answers %s', async (line, answer) => {
   expect(await new ConsoleSession().press(`:${line}`, 'enter')).toContain(answer);
 });
+
+it.each(['2', 'tab', '?', 'enter'])('drops a success after %s, but keeps an error', async (key) => {
+  const [success, error] = [new ConsoleSession(), new ConsoleSession()];
+  expect(await success.press(':put color blue', 'enter', 'down')).toContain('› put color blue');
+  expect(await success.press(key)).not.toContain('› put');
+  expect(await success.press('escape', '8')).toMatch(/put color blue.*\n.*OK/);
+  expect(await error.press(':get a --bogus', 'enter', key)).toContain('› get a');
+});
+
+it('drops a success after a click on a tab', async () => {
+  const session = new ConsoleSession();
+  await session.press(':put color blue', 'enter');
+  expect(await session.click('2 Log')).not.toContain('› put');
+});
+
+it('keeps an answer that arrives after a change of the view, and an unknown outcome', async () => {
+  const cluster = await open();
+  await cluster.press(':put a 1', 'enter', '2');
+  expect(await cluster.pass(500)).toMatch(/› put a 1 +OK/);
+  await ask(cluster, 'at leader --isolate put x lost --deadline 1s', 1_500);
+  expect(await cluster.press('3')).toContain('(unknown)');
+});

@@ -1,11 +1,11 @@
-/** Below every view but the shell: the last command of the prompt, and its answer. */
+/** Below the view, except in the shell: the last command of the prompt, and its answer. */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { injectedFaultId } from '../../../ops/commands/command.ts';
 import { dim, type Row, rowWidth, type Style, span, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
-import { ANSWER_INDENT, lastAnswer, shownAnswer, wrapAnswer } from '../../state/answer.ts';
+import { ANSWER_INDENT, dropSeenAnswer, lastAnswer, shownAnswer, wrapAnswer } from '../../state/answer.ts';
 import type { Message } from '../../state/messages.ts';
 import { type Dock, overlayOf, viewOf } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
@@ -16,6 +16,8 @@ export const answerDock: Dock = { render, hints: () => [], onKey: () => null, up
 function update(state: State, message: Message, before: State): State {
   const { id, fault } = lastAnswer.get(state);
   if (id === null) return state;
+  // For a key, `routeKey` does this, so that the answer returns if the key is taken back.
+  if (message.type === 'click') return dropSeenAnswer(state, before);
   if (message.type === 'finished' && message.id === id) return lastAnswer.set(state, { fault: injectedFaultId(message.result) });
   const hasFault = ({ live, status }: State): boolean => (live?.status ?? status).faults.some((each) => each.id === fault);
   const isOver = (hasFault(before) && !hasFault(state)) || state.lesson?.shown.page !== before.lesson?.shown.page;
