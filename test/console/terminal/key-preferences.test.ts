@@ -9,6 +9,7 @@ import { createState } from '../../../src/console/frame/registry.ts';
 import { update } from '../../../src/console/frame/update.ts';
 import { bindingsIn, FIXED_ACTIONS, keyFor } from '../../../src/console/input/keymap.ts';
 import { DEFAULT_KEYMAP, PANES, VIEWS } from '../../../src/console/panes/all.ts';
+import { labelAction } from '../../../src/console/panes/help/labels.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import {
   buildKeymap,
@@ -178,7 +179,7 @@ describe('with other keys for everything', () => {
     for (const binding of bindingsIn(state.keymap, 'overview', ALL_CAPABILITIES)) {
       if (FIXED_ACTIONS.includes(binding.action)) continue;
       const row = new RegExp(`${letterOf.get(binding.action)} +${binding.summary.slice(0, 20).replace(/[.?+*()[\]]/g, '\\$&')}`);
-      expect(help, binding.action).toMatch(row);
+      expect(help).toMatch(new RegExp(`${letterOf.get(binding.action)} +${labelAction(state, binding.action).label}`));
       expect(palette, binding.action).toMatch(row);
     }
   });

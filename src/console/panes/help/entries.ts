@@ -7,18 +7,36 @@ import { openCommandLine } from '../../actions/commands.ts';
 import { activeBindings, perform } from '../../actions/keys.ts';
 import { keyLabel } from '../../input/keymap.ts';
 import { type HelpEntry, registry } from '../../state/pane.ts';
-import type { State } from '../../state/state.ts';
+import { notify, type State } from '../../state/state.ts';
+import { GROUP_NAMES, labelAction } from './labels.ts';
+
+/** If the keys of an action are longer together, the cheat sheet shows only the first. */
+const MAX_KEY_CELLS = 7;
+
+const COLON_COMMAND = 'raftkv-tui config set colon required';
+const COLON_PREFERENCE: HelpEntry = {
+  group: 'preferences',
+  left: 'colon',
+  right: `"${COLON_COMMAND}" makes every key act at once. Commands then need their colon.`,
+  run: (state) => notify(state, `Run ${COLON_COMMAND}, then open the console again.`),
+};
 
 /** In the `palette`, commands come first, the best match on top, and the letters of the filter may be scattered in the name. */
 export function listHelp(state: State, filter: string, palette = false): readonly HelpEntry[] {
-  const keys = activeBindings(state).map(
-    ({ views, keys: names, summary, action }): HelpEntry => ({
-      group: views === null ? 'everywhere' : 'in this view',
-      left: names.map(keyLabel).join(' '),
+  const wanted = filter.trim().toLowerCase();
+  const isSheet = !palette && wanted === '';
+  const keys = activeBindings(state).map(({ views, keys: names, summary, action }): HelpEntry => {
+    const [{ group, label }, left] = [labelAction(state, action), names.map(keyLabel).join(' ')];
+    const scope = views === null ? 'everywhere' : 'in this view';
+    return {
+      group: isSheet ? group : scope,
+      left,
       right: summary,
+      short: { keys: left.length <= MAX_KEY_CELLS ? left : keyLabel(names[0] ?? ''), label },
       run: (next) => perform(next, action),
-    }),
-  );
+    };
+  });
+  if (isSheet) keys.sort((a, b) => GROUP_NAMES.indexOf(a.group) - GROUP_NAMES.indexOf(b.group));
   const commands = listAvailableCommands('console', state.capabilities).map(
     (spec): HelpEntry => ({
       group: `commands: ${spec.group}`,
@@ -32,9 +50,9 @@ export function listHelp(state: State, filter: string, palette = false): readonl
     registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
     ({ place }) => place ?? 'between',
   );
-  const all = [own.first, keys, own.between, commands, own.last].flatMap((entries) => entries ?? []);
-  const wanted = filter.trim().toLowerCase();
-  const textOf = ({ left, right, group }: HelpEntry): string => `${left} ${right} ${group}`.toLowerCase();
+  const all = [own.first, keys, COLON_PREFERENCE, own.between, commands, own.last].flatMap((entries) => entries ?? []);
+  const textOf = ({ left, right, group, short }: HelpEntry): string =>
+    `${left} ${right} ${group} ${short?.label ?? ''}`.toLowerCase();
   const found = all.filter((entry) => wanted.split(/\s+/).every((word) => textOf(entry).includes(word)));
   // Entries that contain the words side by side come first.
   const isPhrase = (entry: HelpEntry): number => Number(textOf(entry).includes(wanted));

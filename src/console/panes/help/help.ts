@@ -1,16 +1,18 @@
-/** The help, and the palette, which is the help with a fuzzy filter. */
+/** The help is a cheat sheet of the keys, followed by a list of the commands. With a filter, and as the palette, it is one list. */
 
 import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
-import { panelTitle } from '../../drawing/panel.ts';
-import { clickable, dim, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
-import type { Glyphs } from '../../drawing/theme.ts';
+import { panelTitle, paragraph } from '../../drawing/panel.ts';
+import { clickable, dim, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
+import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
-import type { HelpEntry, List, Overlay } from '../../state/pane.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { type HelpEntry, type List, type Overlay, viewArea } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { listHelp } from './entries.ts';
+import { drawPage, entriesOf, findNeighbour, GAP, heading, type Line, layOutSheet, type Page } from './sheet.ts';
 
 interface Help {
   readonly type: 'help';
@@ -19,6 +21,10 @@ interface Help {
   readonly filtering: boolean;
   readonly cursor: number;
 }
+
+/** With fewer rows for the keys, the help is a list. */
+const MIN_SHEET_ROWS = 5;
+const SHEET_MOVES = ['left', 'right', 'page-up', 'page-down'];
 
 const open = (state: State, palette = false): State =>
   withOverlay<Help>(state, { type: 'help', palette, filter: '', filtering: palette, cursor: 0 });
@@ -57,7 +63,8 @@ export const helpPage: Overlay<Help> = {
     if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?')))
       return own.filter === '' || own.palette ? closed(state) : open(state);
     if (!own.filtering && name === '/') return withOverlay(state, { ...own, filtering: true });
-    if (!own.filtering || (key.type !== 'text' && name !== 'backspace')) return pageKey(state, list(state, own), key);
+    if (!own.filtering || (key.type !== 'text' && name !== 'backspace'))
+      return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
     return withOverlay(state, {
       ...own,
       filter: key.type === 'text' ? own.filter + key.text : own.filter.slice(0, -1),
@@ -66,6 +73,37 @@ export const helpPage: Overlay<Help> = {
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
 };
+
+/** `room` is the height of a page. Below it are a rule and the sentence of the selected key. */
+function planSheet(
+  entries: readonly HelpEntry[],
+  { palette, filter }: Help,
+  { width, height }: Area,
+): { readonly pages: readonly Page[]; readonly room: number } {
+  if (palette || filter.trim() !== '') return { pages: [], room: 0 };
+  const keys = entries.slice(
+    0,
+    entries.findIndex(({ short }) => short === undefined),
+  );
+  const room = height - 2 - Math.max(...keys.map(({ right }) => paragraph(right, width, 'plain', UTF8_GLYPHS).length));
+  return { pages: room < MIN_SHEET_ROWS ? [] : layOutSheet(keys, { width, height: room }), room };
+}
+
+/** Moves by a column or a page of the cheat sheet. Null for other keys, and in the list. */
+function moveInSheet(state: State, own: Help, name: string): State | null {
+  const bound = state.keymap.filter(({ keys }) => keys.includes(name));
+  const binding = bound.find(({ isOwn }) => isOwn) ?? bound.find(({ action }) => SHEET_MOVES.includes(action));
+  const move = binding?.action ?? (name === 'space' ? 'page-down' : name);
+  if (!SHEET_MOVES.includes(move)) return null;
+  const { pages } = planSheet(listHelp(state, own.filter, own.palette), own, viewArea(state));
+  const shown = pages.map((page) => entriesOf(page.flat()));
+  const at = shown.findIndex((entries) => entries.includes(own.cursor));
+  if (at < 0) return null;
+  const select = (cursor = 0): State => withOverlay(state, { ...own, cursor });
+  if (move === 'page-up') return select(shown[at - 1]?.[0]);
+  if (move === 'page-down') return select((shown[at]?.at(-1) ?? 0) + 1);
+  return select(findNeighbour(pages, own.cursor, move === 'left' ? -1 : 1));
+}
 
 function helpRow(lead: string, name: string, nameWidth: number, summary: string): Row {
   return [
@@ -89,39 +127,56 @@ function entryRows(
   });
 }
 
-function helpView(state: State, overlay: Help, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const entries = listHelp(state, overlay.filter, overlay.palette);
+/** The entries from position `first` on, each with its whole sentence. */
+function listLines(entries: readonly HelpEntry[], first: number, overlay: Help, width: number, glyphs: Glyphs): readonly Line[] {
   // Each group has its own column, since keys are much shorter than commands. The palette shows no groups.
   const columnOf = ({ group }: HelpEntry): string => (overlay.palette ? '' : group);
   const widest = new Map<string, number>();
   for (const entry of entries)
     widest.set(columnOf(entry), Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)));
   const nameWidthOf = (entry: HelpEntry): number => Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
-  const lines: { readonly row: Row; readonly entry: number | null }[] = [];
+  const lines: Line[] = [];
   let group = '';
-  for (const [i, entry] of entries.entries()) {
+  for (const [index, entry] of [...entries.entries()].slice(first)) {
     if (!overlay.palette && entry.group !== group) {
-      if (group !== '') lines.push({ row: [], entry: null });
-      lines.push({ row: [span(` ${entry.group}`, 'title')], entry: null });
+      if (group !== '') lines.push(GAP);
+      lines.push(heading(entry.group));
       group = entry.group;
     }
-    for (const row of entryRows(entry, i === overlay.cursor, nameWidthOf(entry), width, glyphs)) lines.push({ row, entry: i });
+    for (const row of entryRows(entry, index === overlay.cursor, nameWidthOf(entry), width, glyphs))
+      lines.push({ row: clickable(row, { type: 'item', index }), entry: index });
   }
-  const at = Math.max(
-    0,
-    lines.findLastIndex(({ entry }) => entry === overlay.cursor),
-  );
-  const room = Math.max(1, height - 1);
-  const top = overlay.cursor === 0 ? 0 : scrollTop(lines.length, at, room);
+  return lines;
+}
+
+function drawEntries(state: State, overlay: Help, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+  const [entries, { cursor }] = [listHelp(state, overlay.filter, overlay.palette), overlay];
+  const selected = entries[cursor];
+  if (entries.length === 0) return [textRow(' Nothing matches.', 'dim')];
+  const { pages, room } = planSheet(entries, overlay, { width, height });
+  const lines = listLines(entries, entriesOf(pages.flat(2)).length, overlay, width, glyphs);
+  const rows = lines.map(({ row }) => row);
+  const page = pages.find((each) => entriesOf(each.flat()).includes(cursor));
+  if (page === undefined || selected === undefined) {
+    const at = lines.findLastIndex(({ entry }) => entry === cursor);
+    return rows.slice(cursor === 0 ? 0 : scrollTop(lines.length, at, Math.max(1, height - 1)));
+  }
+  const isLast = page === pages.at(-1);
+  const more = [span(keyFor(state.keymap, 'page-down'), 'key'), dim(isLast ? ' more commands' : ' more keys, and the commands')];
+  const sheet = drawPage(page, cursor, width, glyphs);
+  return [
+    ...(pages.length === 1 ? sheet : fitRows(sheet, room)),
+    panelTitle(selected.left, width, glyphs, more),
+    ...fitRows(paragraph(selected.right, width, 'plain', glyphs), height - 2 - room),
+    ...(isLast && room - sheet.length >= MIN_SHEET_ROWS ? [panelTitle('COMMANDS', width, glyphs), ...rows] : []),
+  ];
+}
+
+function helpView(state: State, overlay: Help, area: Area, glyphs: Glyphs): readonly Row[] {
   const note: Row =
     overlay.filtering || overlay.filter !== ''
       ? [dim('filter '), span(`${sanitizeUntrustedText(overlay.filter, 20)}${overlay.filtering ? '_' : ''}`, 'key')]
       : [span('/', 'key'), dim(' filter  '), span('Enter', 'key'), dim(' run  '), span('Esc', 'key'), dim(' close')];
-  const shown = lines
-    .slice(top, top + room)
-    .map(({ row, entry }) => (entry === null ? row : clickable(row, { type: 'item', index: entry })));
-  return [
-    panelTitle(overlay.palette ? 'PALETTE' : 'HELP', width, glyphs, note),
-    ...(entries.length === 0 ? [textRow(' Nothing matches.', 'dim')] : shown),
-  ];
+  const title = panelTitle(overlay.palette ? 'PALETTE' : 'HELP', area.width, glyphs, note);
+  return [title, ...drawEntries(state, overlay, area, glyphs)].slice(0, area.height);
 }

@@ -106,10 +106,11 @@ function keyEntries(current: State): readonly HelpEntry[] {
   const { lesson } = current;
   if (lesson === null) return [];
   return lessonKeys(lesson.shown.kind, lesson.shown.past, 4, labelsOf(current), lesson.shown.exercise !== undefined).map(
-    ({ key, summary }) => ({
+    ({ key, summary, hint }) => ({
       group: 'in this lesson',
       left: key,
       right: summary,
+      short: { keys: key, label: hint.en },
       place: 'first',
       run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
     }),

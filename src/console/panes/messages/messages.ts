@@ -175,6 +175,8 @@ export const messagesView: View = {
       right: 'Step through the messages of a virtual cluster, drop or hold them, and step back.',
       run: (state) => runLine(state, 'debug', 'key'),
     };
-    return debug !== null ? [] : [view === messagesView.id ? { ...entry, place: 'first' } : entry];
+    return debug !== null
+      ? []
+      : [view === messagesView.id ? { ...entry, place: 'first', short: { keys: entry.left, label: '' } } : entry];
   },
 };
