@@ -41,7 +41,7 @@ async function record(screen: PtyScreen): Promise<string> {
   const recording = new Recording(screen);
   await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_000);
   await recording.scene('Write a key of your own: put color red.', ':put color red\r', /color +red +rev/, 2_000);
-  await recording.scene('Press f: the faults, each with its predicted effect.', 'f', /SIGKILL|kill/i, 2_000);
+  await recording.scene('Press f: the faults, and what each of them does.', 'f', /FAULT ON/, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
   await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 3_000);
   await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 3_000);

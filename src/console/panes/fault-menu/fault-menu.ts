@@ -1,9 +1,8 @@
-/** The fault menu: a list with the effect of each item, or one column for each group where the list does not fit. */
+/** The fault menu: a list of what each item does, or columns where it does not fit. The selected item's effect is below. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
-import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import type { LineEditorInputEvent } from '../../../ops/shell/line-editor.ts';
 import { act, openCommandLine } from '../../actions/commands.ts';
 import { ownActionOf, perform } from '../../actions/keys.ts';
@@ -16,6 +15,7 @@ import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { List, Overlay } from '../../state/pane.ts';
 import { closed, notify, type State, withOverlay } from '../../state/state.ts';
+import { beside, firstFitting } from '../../widgets/box.ts';
 import { buildFaultMenu, type FaultMenuItem, faultMenuCursor } from './items.ts';
 
 interface Menu {
@@ -105,6 +105,12 @@ const PREVIEW_ROWS = 2;
 
 const GROUP_WIDTH = 16;
 
+/** The cursor, the letter and the blanks around a label. */
+const MARGIN_CELLS = 7;
+
+/** Columns with descriptions leave this many rows for the names and roles of the nodes. */
+const CARD_ROWS = 3;
+
 function renderFaultMenu(
   state: State,
   { client, nodes, selected }: Menu,
@@ -128,29 +134,44 @@ function renderFaultMenu(
   };
   const groups = [...Map.groupBy(items, ({ group }) => group)];
   const hint = 'press a letter, or use the arrow keys and Enter';
-  // The prediction of the selected item has its own rows where it is not shown in full beside it.
-  const preview = escapeForTerminal(items[faultMenuCursor(items, selected)]?.preview ?? '');
-  const words = wrapTextByWord(preview, width - 2, glyphs.ellipsis).map((text) => textRow(` ${text}`, 'dim'));
+  const chosen = items[faultMenuCursor(items, selected)];
+  const effect = chosen === undefined ? '' : escapeForTerminal(`${chosen.label}: ${chosen.about}; ${chosen.preview}`);
+  const words = wrapTextByWord(effect, width - 2, glyphs.ellipsis).map((text) =>
+    textRow(` ${text}`, chosen?.level ? 'warn' : 'plain'),
+  );
+  const below = [...fitRows([], PREVIEW_ROWS - words.length), ...words].slice(0, Math.max(0, height - 2));
+  const abouts = Math.max(...items.map(({ about }) => about.length));
+  const itemCells = MARGIN_CELLS + labels + abouts;
+  const inColumns = (count: number, cells: number): readonly Row[] => {
+    const blocks = groups.map(([group, own]) => [
+      textRow(`  ${group.toUpperCase()}`, 'dim'),
+      ...own.map((item) => draw(item, cells, cells < itemCells ? [] : [dim(item.about)])),
+    ]);
+    const columns = [...Map.groupBy(blocks, (_, i) => Math.floor((i * count) / blocks.length)).values()].map((own) => own.flat());
+    const length = Math.max(...columns.map((rows) => rows.length));
+    return [
+      title(hint),
+      ...beside(columns.map((rows) => fitRows(rows, length).map((row) => fitRow(row, cells, glyphs.ellipsis)))),
+    ];
+  };
   // The nodes stay visible above the list.
-  if (client === undefined && items.length + state.status.nodes.length + 3 > height && groups.length * COLUMN_WIDTH <= width) {
-    const rows = Array.from({ length: Math.max(...groups.map(([, own]) => own.length)) }, (_, y) =>
-      groups.flatMap(([, own]) => (own[y] === undefined ? [span(' '.repeat(COLUMN_WIDTH))] : draw(own[y], COLUMN_WIDTH))),
-    );
-    const header = groups.map(([group]) => span(padEndToWidth(`  ${group.toUpperCase()}`, COLUMN_WIDTH), 'dim'));
-
-    const below = fitRows(words, clamp(height - rows.length - 2, 0, PREVIEW_ROWS));
-    if (rows.length + 2 <= height) return [title(hint), header, ...rows, ...below];
+  if (client === undefined && items.length + state.status.nodes.length + 3 > height) {
+    const described = inColumns(2, Math.floor(width / 2));
+    if (2 * itemCells <= width && described.length + PREVIEW_ROWS + CARD_ROWS <= height) return [...described, ...below];
+    const named = inColumns(groups.length, COLUMN_WIDTH);
+    if (groups.length * COLUMN_WIDTH <= width && named.length <= height)
+      return [...named, ...(named.length + below.length <= height ? below : words)];
   }
   const groupWidth = width >= 110 ? GROUP_WIDTH : 0;
-  const rows = items.map((item, i) => [
-    span(
-      padEndToWidth(groupWidth === 0 || item.group === items[i - 1]?.group ? '' : ` ${item.group.toUpperCase()}`, groupWidth),
-      'dim',
-    ),
-    ...draw(item, width - groupWidth, [span(escapeForTerminal(item.preview), item.level > 0 ? 'warn' : 'dim')]),
-  ]);
-  const isCut = (text: string): boolean => groupWidth + labels + 7 + measureTextWidth(text) > width;
-  const below = items.some((item) => isCut(item.preview)) ? fitRows(isCut(preview) ? words : [], PREVIEW_ROWS) : [];
+  const rows = items.map((item, i) => {
+    const group = groupWidth === 0 || item.group === items[i - 1]?.group ? '' : ` ${item.group.toUpperCase()}`;
+    const preview = firstFitting([`  ${escapeForTerminal(item.preview)}`], width - groupWidth - itemCells);
+    const about = span(preview === '' ? item.about : item.about.padEnd(abouts));
+    return [
+      dim(padEndToWidth(group, groupWidth)),
+      ...draw(item, width - groupWidth, [about, span(preview, item.level > 0 ? 'warn' : 'dim')]),
+    ];
+  });
   const room = Math.max(1, height - 1 - below.length);
   const cursor = faultMenuCursor(items, selected);
   const top = scrollTop(rows.length, cursor, room);

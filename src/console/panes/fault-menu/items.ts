@@ -14,10 +14,13 @@ export interface FaultMenuItem {
   readonly group: string;
   readonly key: string;
   readonly label: string;
+  /** What the item does, in a few words. */
+  readonly about: string;
   /** The equivalent command, as a user would type it. */
   readonly line: string;
   /** Runs immediately; null opens the prompt with `line`, to be edited first. */
   readonly action: ClusterAction | null;
+  /** The predicted effect on this cluster. */
   readonly preview: string;
   readonly level: 0 | 1 | 2;
   /** The item has no row, but its key works. The row of its group names it. */
@@ -25,7 +28,8 @@ export interface FaultMenuItem {
 }
 
 type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript'>>;
-type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> & { readonly preview?: string };
+type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> &
+  Partial<Pick<FaultMenuItem, 'about' | 'preview'>>;
 
 const STALL_MS = 2_000;
 
@@ -37,6 +41,51 @@ const NODE_FAULTS = [
   ['C', 'fast clock', 'clock', 'rate', '2'],
   ['J', 'clock jump', 'clock', 'jump', '1h'],
 ] as const;
+
+/** By the label of an item. Two columns of these fit into 120 cells. */
+const ABOUT: Readonly<Record<string, string>> = {
+  'kill -9': 'ends the process at once',
+  restart: 'starts the process again',
+  pause: 'freezes the process',
+  resume: 'lets the frozen process continue',
+  stall: `freezes the process for ${STALL_MS / 1_000} seconds`,
+  'power loss': 'kills it as a power cut would',
+  'bit rot': 'damages the log and forces an election',
+  isolate: 'cuts it off from all other nodes',
+  partition: 'cuts the selected nodes off together',
+  bridge: 'only this node reaches both halves',
+  ring: 'each node reaches only two neighbours',
+  'cut 1-way': 'cuts a link in one direction',
+  latency: 'delays the messages of a link',
+  drop: 'loses some messages of a link',
+  duplicate: 'delivers some messages of a link twice',
+  'cut clients': 'blocks requests (your programs only)',
+  'lose reply': 'drops one reply (your programs only)',
+  'slow disk': 'makes every disk write slower',
+  'hung disk': 'blocks every disk write',
+  'full disk': 'leaves no room for new entries',
+  'failing sync': 'fails one sync, which stops the node',
+  'fast clock': 'runs its timers twice as fast',
+  'clock jump': 'sets the wall clock an hour ahead',
+  election: 'lets this node try to get elected',
+  transfer: 'hands the leadership to this node',
+  refill: 'copies its data again from the leader',
+  'heal all': 'ends every fault',
+  compact: 'discards old revisions',
+  defragment: 'shrinks the database file',
+  disarm: 'clears the alarms',
+  members: 'lists, adds or removes members',
+};
+
+const ABOUT_CLIENT: Readonly<Record<string, string>> = {
+  ...ABOUT,
+  'lose reply': 'drops the reply to its next write',
+  cut: 'blocks its requests and their replies',
+  'cut requests': 'blocks its requests',
+  'cut replies': 'blocks the replies to its requests',
+  isolate: 'cuts it off from all nodes',
+  latency: 'delays its requests',
+};
 
 /** Lists the items for `nodes`, or for one `client` of theirs. The menu is empty if one of them has left the cluster. */
 export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], client?: string): readonly FaultMenuItem[] {
@@ -66,9 +115,10 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], clien
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      if (choice.action === null) return { preview: `opens the prompt: ${choice.line}`, ...choice, group, level: 0 };
+      const about = choice.about ?? (client === undefined ? ABOUT : ABOUT_CLIENT)[choice.label] ?? choice.label;
+      if (choice.action === null) return { preview: 'you can edit the command first', ...choice, group, about, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
-      return { ...choice, group, preview: text, level };
+      return { ...choice, group, about, preview: text, level };
     }),
   );
 }
@@ -174,7 +224,12 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
   return [
     ...(voters.length >= 3
-      ? [actionChoice('m', 'partition', `partition ${minority.join(',')} / ${majority.join(',')}`, split)]
+      ? [
+          {
+            ...actionChoice('m', 'partition', `partition ${minority.join(',')} / ${majority.join(',')}`, split),
+            about: 'cuts off a minority with this node',
+          },
+        ]
       : []),
     ...(all.length >= 3 ? [layout('b', 'bridge', `bridge ${node}`)] : []),
     ...(all.length >= 4 ? [layout('n', 'ring', 'ring')] : []),
@@ -220,7 +275,7 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
     promptChoice('>', 'new address', `member update ${node}${addressPrompt}`),
   ];
   // They are not faults, so they share one row.
-  const preview = `lists them; ${changes.map(({ key, label }) => `${key} ${label}`).join(', ')}`;
+  const preview = changes.map(({ key, label }) => `${key} ${label}`).join(', ');
   return [
     { ...promptChoice('=', 'members', 'member ls'), preview },
     ...changes.map((each) => ({ ...each, isHidden: true }) as const),

@@ -165,3 +165,36 @@ it('suggests nothing from the history on a line that the menu wrote, until the u
   expect(screenOf(press(state, ['right']).state)).not.toContain(`${line} --both`);
   expect(screenOf(press(state, [' ']).state)).toContain(`${line} --both`);
 });
+
+it.each([
+  [80, 24],
+  [120, 29],
+  [120, 40],
+])('cuts no text, and shows the selected item whole at %ix%i', (columns, rows) => {
+  const capabilities = new Set<DriverCapability>([...EVERY_CAPABILITY, 'client-faults']);
+  let state: State = { ...opened(fakeClusterStatus(5)), capabilities, size: { columns, rows } };
+  const items = buildFaultMenu(state, selectedNodes(state)).filter(({ isHidden }) => !isHidden);
+  const first = screenText(state);
+  for (const { about, preview } of items) {
+    const menu = screenText(state)
+      .split('FAULT ON')[1]
+      ?.replaceAll(/[│\s]+/g, ' ');
+    expect(menu).not.toContain('…');
+    expect(menu).toContain(`${about}; ${preview}`);
+    if (columns >= 120) expect(first).toContain(about);
+    state = press(state, ['down']).state;
+  }
+});
+
+it('says what each item does, also for one client', () => {
+  const capabilities = new Set<DriverCapability>([...EVERY_CAPABILITY, 'client-faults', 'defragmentation']);
+  const items = [fakeClusterStatus(5), ...Object.values(UNUSUAL_CLUSTERS)].flatMap((status) =>
+    status.nodes.flatMap(({ id }) =>
+      [undefined, 'web'].flatMap((client) => buildFaultMenu({ status, capabilities }, [id], client)),
+    ),
+  );
+  expect(items.filter(({ isHidden, about, label }) => !isHidden && about === label)).toEqual([]);
+  const aboutOf = (wanted: string): string | undefined => items.find(({ key }) => key === wanted)?.about;
+  expect(aboutOf('B')).toContain('election');
+  for (const key of ['c', 'L']) expect(aboutOf(key)).toContain('your programs only');
+});
