@@ -29,6 +29,7 @@ export interface LogScene {
   readonly normalLag?: number;
   /** One row stands for all nodes. It has more commands, which name their term only where it changes. */
   readonly isFolded?: boolean;
+  readonly minEntryCells?: number;
   readonly lesson?: LessonLog;
 }
 
@@ -39,11 +40,17 @@ export function drawLogBlocks(
   scene: LogScene,
   nodes: readonly ObservedNode[],
 ): { readonly ruler: Row; readonly rows: readonly Row[] } {
-  const { logs, width, cursor = null, normalLag = 0 } = scene;
-  const wanted = (index: number): number => {
+  const { logs, width, cursor = null, normalLag = 0, minEntryCells = 0 } = scene;
+  const measure = (index: number): number => {
     const cells = nodes.map((node) => cellAt(node, index, logs));
     const labels = cells.map((cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`);
-    return 3 + Math.max(String(index).length - 1, ...labels.map(measureTextWidth));
+    return 3 + Math.max(minEntryCells - 3, String(index).length - 1, ...labels.map(measureTextWidth));
+  };
+  const measured = new Map<number, number>();
+  const wanted = (index: number): number => {
+    const cells = measured.get(index) ?? measure(index);
+    measured.set(index, cells);
+    return cells;
   };
   const columns = planLogColumns(logs, {
     width,
@@ -98,15 +105,16 @@ function drawBlock(scene: LogScene, block: Block): Span {
   // A command is cut rather than left out, as long as some of it remains.
   const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
   const marked = labels.map((label) => (mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`));
-  const label = isCut ? withoutKeyPrefix(marked[0] ?? '', room, glyphs) : firstFitting([...marked, mark], room);
+  const label = isCut ? shorten(marked[0] ?? '', room, glyphs) : firstFitting([...marked, mark], room);
   const text = centre(label, room, glyphs);
   if (block.state === 'committed' || block.state === 'compacted') return solid(` ${text} `, termStyle(block.term));
   return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
 }
 
-/** The keys of neighbouring entries often share their prefix, so a long write loses that first: `T1 …/k2=7`. */
-function withoutKeyPrefix(label: string, room: number, { ellipsis }: Glyphs): string {
-  return measureTextWidth(label) <= room ? label : label.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
+/** A long write first loses the word after its count, and then the prefix that neighbouring keys often share: `T1 …/k2=7 +2`. */
+function shorten(label: string, room: number, { ellipsis }: Glyphs): string {
+  const counted = label.replace(/(?<= \+[\d,]+) writes?$/, '');
+  return firstFitting([label, counted], room) || counted.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
 }
 
 function entryLabels({ logs, isFolded, lesson }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
@@ -124,13 +132,10 @@ function stretchLabels({ glyphs, normalLag = 0 }: LogScene, { first, last, state
   if (state === 'compacted') return ['snapshot', 'snap'];
   if (type === 'set-up') return term === 0 ? [] : [`T${term}`, String(term)];
   const count = last - first + 1;
-  if (type === 'tip' && state !== 'doomed') return [`${count} more`, String(count)];
   const entries = formatCountWithNoun(count, 'entry', 'entries');
+  if (type === 'tip' && state !== 'doomed') return [entries, String(count)];
   if (term === 0) return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
-  const counted = [
-    `term ${term} ${glyphs.dot} ${entries}`,
-    ...[entries, formatWithCommas(count)].map((text) => `T${term} ${glyphs.dot} ${text}`),
-  ];
+  const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${entries}`];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
   if (state === 'committed') return [...(normalLag > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
   return [...counted, `T${term}`, String(term)];

@@ -1,5 +1,4 @@
 /** Divides the logs into columns: stretches in which no node's log changes, and single entries at the end or the cursor. */
-import { clamp } from '../../base/numbers.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import {
   type ClusterStatusWithLogEntries,
@@ -35,7 +34,16 @@ export interface LogPlan {
   readonly wanted: (index: number) => number;
 }
 
-const WIDTHS = { entry: 6, shortestCommand: 11, longestEntry: 24, stretch: 5, namedStretch: 12, tip: 14 };
+const WIDTHS = {
+  entry: 6,
+  shortestCommand: 11,
+  longestEntry: 24,
+  stretch: 5,
+  namedStretch: 12,
+  conflict: 21,
+  newestEntry: 12,
+  tip: 14,
+};
 /** A few terms tell the story of a lesson or a failover, so they keep their blocks at any width. */
 const MAX_UNFOLDED_TERMS = 4;
 
@@ -53,11 +61,11 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
   const end = tip === null ? newest : tip - 1;
   const starts = listStarts(logs, end);
   const tips: LogColumn[] = tip === null ? [] : [{ first: tip, last: Math.max(tip, newest), type: 'tip', width: WIDTHS.tip }];
-  const withEntries = (count: number, cap: number): readonly LogColumn[] => {
+  const withEntries = (count: number, cap: number, pinned: readonly number[] = []): readonly LogColumn[] => {
     const last = Math.min(end, (cursor ?? end) + Math.floor(count / 2));
     const first = Math.max(1, last - count + 1);
-    const singles = Array.from({ length: Math.min(count, end) }, (_, i) => first + i);
-    const all = [...new Set([...starts, ...singles, (singles.at(-1) ?? end) + 1])]
+    const singles = [...pinned, ...Array.from({ length: Math.min(count, end) }, (_, i) => first + i)];
+    const all = [...new Set([...starts, ...singles, ...singles.map((at) => at + 1)])]
       .filter((at) => at <= end)
       .sort((a, b) => a - b);
     return all.map((at, i): LogColumn => {
@@ -71,19 +79,64 @@ export function planLogColumns(logs: ClusterStatusWithLogEntries, plan: LogPlan)
   };
   const ofLesson = tip === null ? planLessonColumns(plan, end) : null;
   if (ofLesson !== null) return ofLesson;
-  // A short log shows every entry. Of a long one, the single entries take their share of the width.
-  for (let cap = WIDTHS.longestEntry; tip === null && cap >= WIDTHS.entry && end * WIDTHS.entry <= width; cap -= 1)
-    if (sumOf(withEntries(end, cap)) <= width) return withEntries(end, cap);
-  // All single entries have one width, so that they keep their places as the log grows.
-  const longest = Math.max(...(tip === null ? [0, 1, 2, 3] : []).map((back) => plan.wanted(Math.max(1, (cursor ?? end) - back))));
-  const cap = clamp(2 * Math.ceil(longest / 2), 12, width < 100 ? 16 : 24);
+  const short = tip === null && end * WIDTHS.entry <= width ? planShortLog(logs, width, withEntries) : null;
+  if (short !== null) return short;
+  // The first entry of a conflict keeps its command while the other logs grow.
+  const conflict = tip === null ? starts.filter((at) => isDisputed(logs, at)).slice(0, 1) : [];
+  const pinned = conflict.filter((at) => plan.wanted(at) >= WIDTHS.shortestCommand);
+  // The newest entries have one width, so that they keep their places as the log grows.
+  const isNewest = ({ type, first }: LogColumn): boolean => type === 'entry' && !pinned.includes(first);
   const fixed = (count: number): readonly LogColumn[] => {
-    const columns = withEntries(count, cap).map((column) => (column.type === 'entry' ? { ...column, width: cap } : column));
+    const own = withEntries(count, WIDTHS.longestEntry, pinned);
+    const cells = Math.max(WIDTHS.newestEntry, ...own.filter(isNewest).map((column) => 2 * Math.ceil(column.width / 2)));
+    const columns = own.map((column) => (isNewest(column) ? { ...column, width: cells } : column));
     return tip === null ? foldEarlierTerms(columns, logs, width) : columns;
   };
-  let count = tip === null ? Math.max(1, Math.floor((width * plan.entryShare) / cap)) : 0;
+  const share = width * plan.entryShare;
+  let count = tip === null ? Math.max(2, Math.floor(share / WIDTHS.newestEntry)) : 0;
+  while (count > 2 && sumOf(fixed(count).filter(isNewest)) > share) count -= 1;
   while (count > 1 && sumOf(fixed(count)) > width) count -= 1;
-  return fitColumns([...fixed(count), ...tips], width, cursor ?? newest);
+  return widenConflict(fitColumns([...fixed(count), ...tips], width, cursor ?? newest), logs);
+}
+
+/** Makes room for `T4 · 22 entries` in the first stretch of a conflict, if another stretch can spare it. */
+function widenConflict(columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries): readonly LogColumn[] {
+  const stretches = columns.filter(({ type }) => type === 'stretch');
+  const conflict = stretches.find(({ first, last }) => last > first && isDisputed(logs, first));
+  const missing = WIDTHS.conflict - (conflict?.width ?? WIDTHS.conflict);
+  const donor = stretches.find((column) => column !== conflict && column.width - missing >= WIDTHS.namedStretch);
+  if (missing <= 0 || donor === undefined) return columns;
+  return columns.map((column) => {
+    if (column === conflict) return { ...column, width: WIDTHS.conflict };
+    return column === donor ? { ...column, width: column.width - missing } : column;
+  });
+}
+
+/** Whether the nodes have different entries at an index, or one has an entry there that will be deleted. */
+function isDisputed(logs: ClusterStatusWithLogEntries, index: number): boolean {
+  const cells = logs.status.nodes.map((node) => cellAt(node, index, logs)).filter(({ term }) => term > 0);
+  return cells.some(({ state, term }) => state === 'doomed' || term !== cells[0]?.term);
+}
+
+/**
+ * A short log joins its oldest entries rather than cut the commands of all. Disputed entries are never joined: if they are
+ * many, the commands are cut after all.
+ */
+function planShortLog(
+  logs: ClusterStatusWithLogEntries,
+  width: number,
+  withEntries: (count: number, cap: number, pinned: readonly number[]) => readonly LogColumn[],
+): readonly LogColumn[] | null {
+  const end = newestVisibleLogIndex(logs.status);
+  const disputed = Array.from({ length: end }, (_, i) => i + 1).filter((index) => isDisputed(logs, index));
+  for (let cap = WIDTHS.longestEntry; cap >= WIDTHS.entry; cap -= 1)
+    for (let count = end; count >= Math.min(1, end); count -= 1) {
+      const columns = withEntries(count, cap, disputed).map((column) =>
+        column.type === 'stretch' ? { ...column, width: WIDTHS.entry } : column,
+      );
+      if (sumOf(columns) <= width) return fitColumns(columns, width, end);
+    }
+  return null;
 }
 
 /** Joins the oldest terms that all nodes have committed, as many as it takes to fit `width`. The newest of them stays. */

@@ -2,7 +2,7 @@
 
 import { asLogIndex } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import type { Area } from '../drawing/layout.ts';
 import { clickable, dim, fitRow, plainText, type Row, rowWidth, span } from '../drawing/rows.ts';
@@ -26,8 +26,10 @@ export interface LogOptions {
 }
 
 const MAX_COLUMN_CELLS = 16;
-/** Room for `+1,234 newer` after the folded log. */
-const NEWER_CELLS = 13;
+/** Room for `+1,234 entries` after the folded log. */
+const NEWER_CELLS = 14;
+/** Room for `k1=#418 +2 writes`, so that the blocks keep their width as batches come and go. */
+const BATCH_CELLS = 22;
 
 /** If space is short, the ruler is hidden first. Then nodes with identical logs share a row. */
 export function drawLogs(state: State, { width, height }: Area, glyphs: Glyphs, options: LogOptions = {}): readonly Row[] {
@@ -86,8 +88,11 @@ export function drawFoldedLogs(state: State, node: ObservedNode, { width, height
   const shown = { ...node, status: node.status && { ...node.status, lastIndex: asLogIndex(end), peers: [] } };
   const logs = { ...scene.logs, status: { ...state.status, nodes: [shown] } };
   const room = width - label.cells - (normalLag > 0 ? NEWER_CELLS : 0);
-  const { ruler, rows } = drawLogBlocks({ ...scene, logs, width: room, isFolded: true }, [shown]);
-  const newer = end < newest ? [dim(`+${formatWithCommas(newest - end)} newer`)] : [];
+  const { ruler, rows } = drawLogBlocks(
+    { ...scene, logs, width: room, isFolded: true, minEntryCells: normalLag > 0 ? BATCH_CELLS : 0 },
+    [shown],
+  );
+  const newer = end < newest ? [dim(`+${formatCountWithNoun(newest - end, 'entry', 'entries')}`)] : [];
   return [
     [blanks(label.cells), ...ruler],
     [label, ...(rows[0] ?? []).filter(({ cells }) => cells > 0), ...newer],

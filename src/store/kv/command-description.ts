@@ -61,7 +61,7 @@ function describeComparison(comparison: EtcdComparison, max: number): string {
   return `${field} ${SIGNS[result]} ${target === 'value' ? quoted(comparison.operand, max) : comparison.operand}`;
 }
 
-function describeOperation(operation: EtcdStep, max: number): string {
+export function describeOperation(operation: EtcdStep, max: number): string {
   switch (operation.type) {
     case 'put': {
       const id = operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);

@@ -1,7 +1,7 @@
 import { splitBatch } from '../kv/batch-text.ts';
-import { cut, describeBatch, describeKvCommand } from '../kv/command-description.ts';
+import { cut, describeBatch, describeKvCommand, describeOperation } from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
-import type { EtcdTransaction, KvCommand } from '../kv/commands.ts';
+import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
 import { smallestKeyAfter } from '../kv/key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from '../kv/memory/value-bytes.ts';
 import { decodeConfiguration } from '../raft/log/membership-history.ts';
@@ -54,7 +54,7 @@ function summarize(command: KvCommand | null, max: number, data = ''): LoggedCom
 type Fields = Partial<LoggedCommand>;
 
 function fieldsOf(command: KvCommand, max: number): Fields {
-  if ('compares' in command) return fieldsOfOnlyWrite(command, max);
+  if ('compares' in command) return fieldsOfOnlyWrite(command, max) ?? fieldsOfWrites(command, max);
   if (command.type === 'delete') return { key: cut(command.key, max) };
   if (command.type === 'put') return keyAndValue(command, max);
   if (command.type !== 'cas') return {};
@@ -62,12 +62,26 @@ function fieldsOf(command: KvCommand, max: number): Fields {
 }
 
 /** A put with a lease or with bytes is logged as a transaction, and so is each write through etcd's API. */
-function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number): Fields {
+function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number): Fields | null {
   const step = compares.length === 0 && success.length === 1 ? success[0] : undefined;
   if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start)) return { type: 'delete', key: cut(step.start, max) };
-  if (step?.type !== 'put' || step.keepsValue === true) return {};
+  if (step?.type !== 'put' || step.keepsValue === true) return null;
   const hasLease = step.keepsLease === true || (step.publicLease ?? step.lease) !== null;
   return { type: 'put', ...keyAndValue(step, max), ...(hasLease && { hasLease }) };
+}
+
+/** The conditions of a transaction may fill all of its text. */
+function fieldsOfWrites(transaction: EtcdTransaction, max: number): Fields {
+  const writes = listWrites(transaction);
+  return writes[0] === undefined ? {} : { firstWrite: cut(describeOperation(writes[0], max), max), writeCount: writes.length };
+}
+
+/** The writes of the first branch that has any. */
+function listWrites({ success, failure }: EtcdTransaction): readonly EtcdStep[] {
+  const writesOf = (steps: readonly EtcdStep[]): readonly EtcdStep[] =>
+    steps.flatMap((step) => (step.type === 'nested' ? listWrites(step) : step)).filter(({ type }) => type !== 'range');
+  const writes = writesOf(success);
+  return writes.length > 0 ? writes : writesOf(failure);
 }
 
 function keyAndValue({ key, value }: { readonly key: string; readonly value: StoredValue }, max: number): Fields {

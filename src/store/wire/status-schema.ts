@@ -441,6 +441,8 @@ const loggedCommand = lazyValue(() =>
     valueBytes: nonNegativeIntSchema.optional().describe('Replaces `value` if that is not text.'),
     expect: shortTextSchema.optional().describe('The start of the value that a `cas` expects. Absent if it expects no key.'),
     hasLease: z.boolean().optional(),
+    firstWrite: shortTextSchema.optional().describe('The first write of a transaction, in the form of `text`.'),
+    writeCount: nonNegativeIntSchema.optional().describe('The number of writes in the branch that has `firstWrite`.'),
     isCut: z.boolean().optional().describe('Only if `text` is incomplete. The key and the value may then be too.'),
   }),
 );

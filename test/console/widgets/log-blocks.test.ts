@@ -7,6 +7,7 @@ import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus, fakeLog, fakeRows, withNode } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 import { MAJORITY_TERMS, partitionedUnderLoad } from '../../support/loaded-scenes.ts';
+import { SimulatedConsole } from '../../support/simulated-console.ts';
 
 /** Solid blocks are written in angle brackets. */
 const show = (row: Row): string =>
@@ -36,8 +37,8 @@ it('never puts the command of one entry on another with the same index', () => {
 
 it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
   const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { normalLag: 25 }).rows.map(show);
-  expect(rows[0]).toBe('<term 1> <term 2> [2 more]');
-  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ (?:term |T)1 · 148.*\] conflicts with committed entries/);
+  expect(rows[0]).toBe('<term 1> <term 2> [2 entries]');
+  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ (?:term |T)1 · 148 entries\] conflicts with committed entries/);
 });
 
 it('keeps the blocks in place under load, although the statuses differ in age', () => {
@@ -76,4 +77,25 @@ it('folds the terms on which all nodes agree, so that the newest entries keep th
   const terms = Array.from({ length: 80 }, (_, i) => 1 + Math.floor(i / 10));
   const [row = ''] = draw(fakeClusterStatus(3, terms, 80), terms).rows.map(show);
   expect(row).toMatch(/^<earlier[^>]*> .*<term 8.*> (?:<T8 k=\d+> ?){4}$/);
+});
+
+it('keeps a conflicting write and the newest one whole at 80x24, while the log grows', async () => {
+  const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
+  for (const line of ['put color blue', 'put city Paris', 'at leader --isolate put x lost --deadline 1s']) {
+    await cluster.type(line);
+    await cluster.pass(1_500);
+  }
+  for (let i = 0; i < 10; i += 1) {
+    await cluster.type(`put city Lisbon${i}`);
+    const [logs] = /LOG.*(?:\n│.*)+/.exec(await cluster.pass(800)) ?? [];
+    expect(logs).toContain('✗ T1 x=lost');
+    expect(logs).toContain(`T2 city=Lisbon${i}`);
+    expect(logs).not.toContain('…');
+  }
+});
+
+it('gives each entry of a long conflict in a short log its own block', () => {
+  const terms = [1, 3, 3, 3, 3, 3, 3, 3, 3];
+  const status = withNode(fakeClusterStatus(3, terms, 1), 'n3', { state: 'down' }, fakeLog([1, 2, 2, 2, 2, 2, 2, 2, 2], 1));
+  expect(draw(status, terms, { width: 60 }).rows.map(show)[2]).toBe(`<T1>${' [T2]'.repeat(8)}`);
 });

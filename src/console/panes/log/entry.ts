@@ -50,7 +50,7 @@ export function describeStatus(state: State, index: number): readonly string[] {
     return [disks.length === 0 ? `Committed${unwritten}.` : `Committed: ${where}${unwritten}.`, ...others];
   const voterCopies = listVoters(status).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
-  const count = enough ? `${needed} are enough` : `${voterCopies} of ${needed} needed`;
+  const count = enough ? 'which is a majority' : `${needed - voterCopies} short of a majority`;
   const copies = disks.length === 0 ? `not yet on any disk (${needed} needed)` : `${where}, ${count}`;
   const waits = explainPendingCommit(status, { index, term: own.term }, at, enough);
   // The table lists these nodes too.

@@ -233,6 +233,10 @@ export interface LoggedCommand {
   /** The start of the value that a `cas` expects. Absent if it expects no key. */
   readonly expect?: string | undefined;
   readonly hasLease?: boolean | undefined;
+  /** The first write of a transaction, in the form of `text`. */
+  readonly firstWrite?: string | undefined;
+  /** The number of writes in the branch that has `firstWrite`. */
+  readonly writeCount?: number | undefined;
   /** Only if `text` is incomplete. The key and the value may then be too. */
   readonly isCut?: boolean | undefined;
 }

@@ -102,7 +102,13 @@ describe('an entry in words', () => {
 
   it('says what an uncommitted entry waits for', () => {
     expect(describeStatus(consoleState(), 1286)).toEqual([
-      'Not committed yet: on n1 and n2, 2 of 3 needed. Waiting for n3, n5 or n4 (down).',
+      'Not committed yet: on n1 and n2, 1 short of a majority. Waiting for n3, n5 or n4 (down).',
+    ]);
+  });
+
+  it('says why an entry on a majority is not committed yet', () => {
+    expect(describeStatus(consoleState(undefined, fakeClusterStatus(3, [1, 1], 1)), 2)).toEqual([
+      'Not committed yet: on all nodes, which is a majority. It is committed as soon as n1 has the replies.',
     ]);
   });
 
@@ -111,7 +117,7 @@ describe('an entry in words', () => {
     let status = withNode(fakeClusterStatus(5, [1, 1], 1), 'n1', {}, { peers, durableIndex: asLogIndex(1) });
     for (const id of ['n2', 'n3', 'n5']) status = withNode(status, id, {}, fakeLog([1], 1));
     expect(describeStatus(consoleState(undefined, status), 2)).toEqual([
-      'Not committed yet: on n4, 1 of 3 needed; n1 is writing it. Waiting for n2, n3 or n5.',
+      'Not committed yet: on n4, 2 short of a majority; n1 is writing it. Waiting for n2, n3 or n5.',
     ]);
   });
 
@@ -122,7 +128,7 @@ describe('an entry in words', () => {
     for (const id of ['n3', 'n4', 'n5']) status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
     const state = consoleState(undefined, status);
     expect(describeStatus(state, 10)).toEqual([
-      'Not committed yet: on n1 and n2, 2 of 3 needed; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',
+      'Not committed yet: on n1 and n2, 1 short of a majority; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',
     ]);
     expect(describeStatus(state, 9)).toEqual(['Committed: on n1, n2, n4 and n5; n3 is writing it.']);
     const text = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
@@ -141,5 +147,7 @@ it('names a node that stopped before it had the entry on its disk', () => {
   const log = fakeLog([1, 1], 1);
   const written = withNode({ ...fakeClusterStatus(3, [1]), leader: null }, 'n2', {}, log);
   const status = withNode(written, 'n1', { state: 'down' }, { ...log, durableIndex: asLogIndex(1) });
-  expect(describeStatus(consoleState(undefined, status), 2)[0]).toContain('on n2, 1 of 2 needed; n1 stopped while writing it.');
+  expect(describeStatus(consoleState(undefined, status), 2)[0]).toContain(
+    'on n2, 1 short of a majority; n1 stopped while writing it.',
+  );
 });
