@@ -14,7 +14,7 @@ afterAll(() => void vi.unstubAllEnvs());
 
 /** What each picture must tell in words: which node leads, whether writes work, and what is broken. */
 const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
-  idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /start traffic/],
+  idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /Write a key/],
   traffic: [/n\d leads term 1/, /all 5 .* k\d=#\d+/, /\d\d commits\/s/, /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/],
   election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /\S{3} 2\/3/],
   partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/, /color +blue +\S red/, /n\d \(?stale/],

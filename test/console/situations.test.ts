@@ -88,7 +88,7 @@ describe('the console', () => {
       /^Writes are stopped: .* n3, n4 and n5 are down\. Next: heal 1$/,
     );
     await passWithTraffic(cluster, 2_000);
-    expect(await cluster.press('6')).toMatch(/COMMIT LATENCY \(EST\) ─/);
+    expect(await cluster.press('6')).toMatch(/COMMIT TIME ─+ estimated/);
     const { events } = cluster.session.state;
     const since = cluster.driver.status().faults[0]?.since ?? 0;
     const attempts = events.items.filter(({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since);

@@ -38,6 +38,12 @@ const MARK_MS = 4_000;
 /** A larger change marks no key, because so many marks would single out nothing. */
 const MAX_MARKED = 3;
 
+/** The number of keys in the store. Null if the node does not report it, and undefined if no node can be asked. */
+export function countKeys(state: State): number | null | undefined {
+  const source = findKeySource(state);
+  return source?.revision === null ? (recentKeys.get(state).count ?? source.keys) : source?.keys;
+}
+
 export const markKeys = (state: State, keys: readonly string[]): State =>
   keys.length === 0 || keys.length > MAX_MARKED ? state : recentKeys.set(state, { mark: { keys, until: state.now + MARK_MS } });
 

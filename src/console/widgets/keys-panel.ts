@@ -1,4 +1,4 @@
-/** Draws the newest keys, with one more column of values for each group of stale nodes. An empty store gets keys to try. */
+/** Draws the newest keys, with one more column of values for each group of stale nodes. */
 
 import { clamp } from '../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
@@ -11,7 +11,6 @@ import { panelTitle } from '../drawing/panel.ts';
 import { clickable, dim, fitRow, plainText, type Row, rowWidth, type Span, span, textRow } from '../drawing/rows.ts';
 import { column, rightColumn, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { keyFor } from '../input/keymap.ts';
 import {
   findKeySource,
   type KeySource,
@@ -21,9 +20,9 @@ import {
   rankDifference,
 } from '../state/key-comparison.ts';
 import { groupNodes } from '../state/node-groups.ts';
-import { markedKeys, recentKeys } from '../state/recent-keys.ts';
+import { countKeys, markedKeys, recentKeys } from '../state/recent-keys.ts';
 import { groupByAnswers, type KeySide, valueOn } from '../state/stale-keys.ts';
-import { readOnlyReason, type State } from '../state/state.ts';
+import type { State } from '../state/state.ts';
 import { isTrafficKey, TRAFFIC_FOLDER } from '../state/traffic-generator.ts';
 import { firstFitting, framePanel, shapesOf } from './box.ts';
 import { nodeLabel } from './nodes.ts';
@@ -35,6 +34,8 @@ export interface KeysPanel {
   /** Newer keys than some of `keys` may be missing. */
   readonly isSample: boolean;
   readonly hasDifferences: boolean;
+  /** Suggestions for a new user, which stand below the keys. */
+  readonly steps?: readonly Row[];
 }
 
 /** In a lower panel, the names of the nodes stand in the top line. */
@@ -89,8 +90,8 @@ export function drawLessonKeys(state: State, { width, height }: Area, glyphs: Gl
 function drawContent(state: State, panel: KeysPanel, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const recent = recentKeys.get(state);
   const { problem, loadedAt } = recent;
-  const { source, keys, sides } = panel;
-  const count = source?.revision === null ? (recent.count ?? source.keys) : source?.keys;
+  const { source, keys, sides, steps = [] } = panel;
+  const count = countKeys(state);
   const name = count == null || state.lesson !== null ? 'KEYS' : `KEYS ${formatWithCommas(count)}`;
   const title = (remark = '', style: 'dim' | 'warn' = 'dim'): Row => panelTitle(name, width, glyphs, textRow(remark, style));
   if (state.replay) return [title(), textRow(' Keys are not recorded.', 'dim')];
@@ -99,15 +100,12 @@ function drawContent(state: State, panel: KeysPanel, { width, height }: Area, gl
     if (problem !== null) return [title(), textRow(` ${sanitizeUntrustedText(problem, width)}`, 'warn')];
     if (state.traffic.isRunning || count === undefined || (count !== 0 && (loadedAt === null || count !== null)))
       return [title()];
-    const suggestions = suggestKeys(state);
-    return suggestions.length === 0
-      ? [title(), textRow(' The store is empty.', 'dim')]
-      : [title('empty; try these'), ...suggestions];
+    return steps.length === 0 ? [title(), textRow(' The store is empty.', 'dim')] : [title('empty; try this'), ...steps];
   }
   const top = problem !== null || count === undefined ? title('may be outdated', 'warn') : title(describeOrder(state, panel));
   const linked = (rows: readonly Row[]): readonly Row[] =>
     rows.map((row, i) => clickable(row, { type: 'key', key: keys[i]?.key ?? '' }));
-  if (sides.length === 0) return [top, ...linked(drawList(state, keys, width, glyphs))];
+  if (sides.length === 0) return [top, ...linked(drawList(state, keys, width, glyphs)), ...steps];
   const hasHeading = height >= HEADING_FROM_ROWS;
   const [heading = [], ...rows] = drawSides(state, panel, width, !hasHeading, glyphs);
   return [...(hasHeading ? [top] : []), heading, ...linked(rows)];
@@ -121,16 +119,6 @@ function describeOrder({ lesson }: State, { keys, isSample, hasDifferences }: Ke
   const revisions = keys.map(({ kv }) => kv?.modRevision ?? 0);
   const isSorted = revisions.every((revision, i) => revision <= (revisions[i - 1] ?? revision));
   return isSorted && !keys.some(({ key }) => isTrafficKey(key)) ? 'newest first' : '';
-}
-
-function suggestKeys(state: State): readonly Row[] {
-  if (state.lesson !== null || state.narration !== null || state.capabilities.has('virtual-time')) return [];
-  const suggest = (action: string, text: string): Row => [span(`  ${keyFor(state.keymap, action)}`, 'key'), span(`  ${text}`)];
-  const traffic = suggest('traffic', 'start traffic');
-  const fault = state.capabilities.has('process-faults') ? [suggest('fault-menu', 'inject a fault')] : [];
-  if (readOnlyReason(state) === null) return [traffic, ...fault, suggest('command', 'type: put hello world')];
-  const canWrite = readOnlyReason({ ...state, writable: true }) === null;
-  return canWrite ? [suggest('write', 'allow changes'), traffic, ...fault] : [];
 }
 
 function drawName(state: State, key: string, room: number, { mark, ellipsis }: Glyphs): Row {

@@ -13,7 +13,7 @@ import { dim, type Row, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type MetricsSample, metricSeries } from '../state/metrics.ts';
 import type { State } from '../state/state.ts';
-import { beside, centre, framePanel } from './box.ts';
+import { beside, centre, firstFitting, framePanel } from './box.ts';
 
 interface Plot {
   readonly title: string;
@@ -27,12 +27,13 @@ interface Plot {
   readonly style?: Style;
   /** A percentile is no amount, and hardly ever falls to 0, so bars would fill the plot. */
   readonly isLine?: true;
+  readonly isEstimate?: true;
   /** Why the plot may have no values. */
   readonly none?: string;
 }
 
 const LOOP_DELAY: Plot = {
-  title: 'LOOP DELAY P99',
+  title: 'REACTION TIME',
   pick: ({ loopMs }) => loopMs,
   text: formatDurationMs,
   least: 5,
@@ -42,28 +43,29 @@ const LOOP_DELAY: Plot = {
 
 const PLOTS: readonly Plot[] = [
   {
-    title: 'COMMITS/S',
+    title: 'COMMITS PER SECOND',
     pick: ({ commitsPerSecond }) => commitsPerSecond,
     text: (value) => formatWithCommas(value),
     least: 10,
     style: 'good',
   },
   {
-    title: 'COMMIT LATENCY (EST)',
+    title: 'COMMIT TIME',
+    isEstimate: true,
     pick: ({ commitMs }) => commitMs,
     text: formatDurationMs,
     least: 10,
     high: 100,
     none: 'no recent writes',
   },
-  { title: 'FSYNC P99', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2, high: 50, isLine: true },
+  { title: 'DISK SYNC TIME', pick: ({ fsyncMs }) => fsyncMs, text: formatDurationMs, least: 2, high: 50, isLine: true },
   LOOP_DELAY,
   { title: 'NOT YET COMMITTED', pick: ({ waiting }) => waiting, text: formatWithCommas, least: 10 },
   { title: 'MEMORY', pick: ({ memoryBytes }) => memoryBytes, text: formatByteSize, least: 1_048_576 },
 ];
 
 const ETCD_CALLS: Plot = {
-  title: 'ETCD API CALLS/S',
+  title: 'ETCD CALLS PER SECOND',
   pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond,
   text: (value) => formatWithCommas(value),
   least: 10,
@@ -88,6 +90,8 @@ const REMARKABLE = { seconds: 3, of: 20 };
 const TWO_ROWS_FROM = 16;
 const MIN_PLOT_CELLS = 36;
 const LABEL_CELLS = 8;
+/** The rules and blanks around a title and its remark. */
+const TITLE_MARGIN_CELLS = 7;
 /** A wide plot gives each second several cells, so that it fills within about this time. */
 const MAX_SECONDS = 60;
 /** A new console shows only this much time, so that its plots do not begin nearly empty. */
@@ -143,7 +147,9 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
   // An older value would pass for the present one, as the latency does while nothing is committed.
   const last = series.slice(-CURRENT_SECONDS).findLast((value) => value !== null);
   const title = last === undefined ? plot.title : `${plot.title} ${plot.text(last)}`;
-  const most = known.length === 0 ? [] : [dim(`max ${plot.text(Math.max(...known))}`)];
+  const most = known.length === 0 ? [] : [`max ${plot.text(Math.max(...known))}`];
+  const notes = plot.isEstimate ? ['estimated', ...most] : [...most, ...(plot.isLine ? ['99th percentile'] : [])];
+  const remark = firstFitting([notes.join(', '), notes[0] ?? ''], width - title.length - TITLE_MARGIN_CELLS);
   const heights = series.map((value) => (value === null ? null : (room * value) / top));
   const area = Array.from({ length: room }, (_, y): Row => {
     const bars = (plot.isLine ? drawLine : drawBars)(heights, room - 1 - y, perSecond, glyphs);
@@ -155,7 +161,11 @@ export function renderPlot(state: State, plot: Plot, width: number, height: numb
       body ?? span(bars.join('').slice(-cells), isHigh(plot, last) ? 'warn' : (plot.style ?? 'plot')),
     ];
   });
-  return [panelTitle(title, width, glyphs, most), ...area, ...(hasAxes ? [axisRow(state, cells, perSecond, glyphs)] : [])];
+  return [
+    panelTitle(title, width, glyphs, [dim(remark)]),
+    ...area,
+    ...(hasAxes ? [axisRow(state, cells, perSecond, glyphs)] : []),
+  ];
 }
 
 /** The values in rows, one for each second. Null for a second without a value. */

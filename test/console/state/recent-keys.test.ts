@@ -82,7 +82,7 @@ it('follows the store on the overview at 80x24, and reads nothing while the stor
     );
     return session.send({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, now, wall: now });
   };
-  expect(await tell(0)).toMatch(/t {2}start traffic.*\n│ +f {2}inject a fault.*\n│ +: {2}type: put/);
+  expect(await tell(0)).toMatch(/Write a key +:put/);
   session.store.put({ key: 'a', value: 'older' });
   session.store.put({ key: 'b', value: 'newer' });
   expect(await tell(1_000)).toMatch(/b +newer +rev 2.*\n│◆a +older +rev 1/);

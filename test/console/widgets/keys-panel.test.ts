@@ -84,7 +84,7 @@ it('tells a screen reader once which values differ', async () => {
 
 it('gives rows to the plots only while a delay is high', async () => {
   const cluster = await open();
-  expect(cluster.session.text).toMatch(/FSYNC.*\n[│ ▁a-z]+\n╰/);
+  expect(cluster.session.text).toMatch(/DISK SYNC.*\n[│ ▁a-z]+\n╰/);
   await play(cluster, 'disk n2 --slow 80ms', 'put color blue');
-  expect(await cluster.pass(4_000)).toMatch(/FSYNC.*\n.*200ms +─+ │.*\n[│ ]+\n.* 0 +▁+ +│/);
+  expect(await cluster.pass(4_000)).toMatch(/DISK SYNC.*\n.*200ms +─+ │.*\n[│ ]+\n.* 0 +▁+ +│/);
 });

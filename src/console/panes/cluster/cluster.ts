@@ -25,6 +25,7 @@ import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
+import { trackFirstSteps } from './first-steps.ts';
 import { renderClusterOverview } from './overview.ts';
 
 /** The cursor moves in the order of the cards. */
@@ -72,12 +73,13 @@ export const clusterView: View = {
   render: renderClusterOverview,
   // The keys and entries follow the cluster, not each key press.
   load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
-  update: (state, message) =>
-    message.type === 'finished'
-      ? markKeys(
-          state,
-          (message.result.written ?? []).flatMap(({ keys }) => keys.map(({ key }) => key)),
-        )
-      : state,
+  update: (state, message) => {
+    if (message.type === 'data' || message.type === 'task-done') return trackFirstSteps(state);
+    const written = message.type === 'finished' ? (message.result.written ?? []) : [];
+    return markKeys(
+      state,
+      written.flatMap(({ keys }) => keys.map(({ key }) => key)),
+    );
+  },
   dueInMs: (state) => (isUnderSteadyLoad(state) ? null : recentKeysDueInMs(state)),
 };

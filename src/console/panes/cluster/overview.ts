@@ -3,7 +3,7 @@ import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
-import { dim, fitRow, fitRows, type Row, span } from '../../drawing/rows.ts';
+import { dim, fitRow, fitRows, type Row, rowWidth, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { shownAnswer } from '../../state/answer.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
@@ -27,6 +27,7 @@ import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 import { drawPlotPanels, measurePlots } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
+import { drawFirstSteps } from './first-steps.ts';
 import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
 
 type Rows = readonly Row[];
@@ -150,10 +151,12 @@ function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs):
 
 /** The keys get more room while they have several columns of values. If need be, they take that of the events. */
 function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  const panel = planKeysPanel(state, height);
-  const isSplit = panel.sides.length > 0;
+  const planned = planKeysPanel(state, height);
+  const isSplit = planned.sides.length > 0;
+  const panel = { ...planned, steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs) };
   if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) return drawEventsPanel(state, { width, height }, glyphs);
-  const keys = Math.max(Math.floor(width * 0.4), isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : 0);
+  const forSteps = Math.min(width - MIN_EVENTS_CELLS, Math.max(0, ...panel.steps.map(rowWidth)) + 3);
+  const keys = Math.max(Math.floor(width * 0.4), isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps);
   if (width - keys < MIN_EVENTS_CELLS) return drawKeysPanel(state, panel, { width, height }, glyphs);
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),

@@ -67,5 +67,5 @@ it("plots the calls of etcd's API at all nodes, also over a restart", () => {
     metrics = addMetricsSample(metrics, serving(serving(fakeClusterStatus(3), 'n1', n1), 'n2', n2), FAKE_NOW + (at - 2) * 1_000);
   expect(metrics.samples.map(({ etcdCallsPerSecond }) => etcdCallsPerSecond)).toEqual([40, 17]);
   const rows = renderMetricsView({ ...consoleState(), metrics }, { width: 80, height: 20 }, UTF8_GLYPHS);
-  expect(rows.map(plainText).join('')).toContain('ETCD API CALLS/S 17');
+  expect(rows.map(plainText).join('')).toContain('ETCD CALLS PER SECOND 17');
 });

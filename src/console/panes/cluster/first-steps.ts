@@ -1,0 +1,84 @@
+/**
+ * The experiment that the Keys panel suggests for an empty store. Its first step writes a key, so the others stay below
+ * that key until the user has finished them or has gone on to something else.
+ */
+
+import { ownActionOf } from '../../actions/keys.ts';
+import { dim, type Row, span } from '../../drawing/rows.ts';
+import type { Glyphs } from '../../drawing/theme.ts';
+import { keyFor } from '../../input/keymap.ts';
+import { countKeys } from '../../state/recent-keys.ts';
+import { slot } from '../../state/slot.ts';
+import { readOnlyReason, type State } from '../../state/state.ts';
+
+interface Step {
+  readonly text: string;
+  readonly keys: string;
+  readonly isDone?: boolean;
+}
+
+const experiment = slot<{ readonly phase: 'none' | 'begun' | 'killed' }>({ phase: 'none' });
+
+/** A user with more keys than this needs no guidance. */
+const MAX_KEYS = 3;
+const TEXT_CELLS = 19;
+
+const MEANINGS: readonly Row[] = [
+  [span(' term    ', 'bold'), dim('goes up with each election')],
+  [span(' commit  ', 'bold'), dim('last entry that cannot be lost')],
+];
+
+export function trackFirstSteps(state: State): State {
+  if (state.moment !== null) return state;
+  const [{ phase }, count, { faults }] = [experiment.get(state), countKeys(state), state.status];
+  if (phase === 'none' && count !== 0) return state;
+  const hasLeft = (count ?? 0) > MAX_KEYS || faults.length > 1 || faults.some(({ action }) => action.type !== 'kill');
+  const isFinished = phase === 'killed' && faults.length === 0 && count !== 0;
+  const reached = faults.length === 0 ? 'begun' : 'killed';
+  const next = hasLeft || isFinished ? 'none' : reached;
+  return next === phase ? state : experiment.set(state, { phase: next });
+}
+
+function listSteps(state: State): readonly Step[] {
+  const { keymap, capabilities, status } = state;
+  const [{ phase }, isEmpty] = [experiment.get(state), countKeys(state) === 0];
+  const isGuided =
+    state.lesson !== null || state.narration !== null || state.torture !== null || capabilities.has('virtual-time');
+  if (phase === 'none' || isGuided || state.replay || state.moment !== null || state.traffic.isRunning) return [];
+  const key = (action: string): string => keyFor(keymap, action);
+  const hasArrows = ['left', 'right'].every((name) => keymap.some(({ action, keys }) => action === name && keys.includes(name)));
+  const write = { text: 'Write a key', keys: `${key('command')}put hello world`, isDone: !isEmpty };
+  const choose = {
+    text: 'Choose the leader',
+    keys: hasArrows ? 'arrow keys' : `${key('left')} or ${key('right')}`,
+    isDone: phase === 'killed' || (!isEmpty && state.nodeCursor === status.leader),
+  };
+  const canWrite = readOnlyReason(state) === null;
+  if (canWrite && capabilities.has('process-faults')) {
+    const keys = `${key('fault-menu')}, then ${ownActionOf(state, 'k') === undefined ? 'k' : 'Enter'}`;
+    return [write, choose, { text: 'Kill it', keys, isDone: phase === 'killed' }, { text: 'Bring it back', keys: key('undo') }];
+  }
+  if (!isEmpty) return [];
+  const looks = [
+    { ...choose, isDone: false },
+    { text: 'Explain its role', keys: key('why') },
+  ];
+  if (canWrite) return [...looks, write];
+  return state.pinned === null ? [...looks, { text: 'Allow changes', keys: key('write') }] : looks;
+}
+
+/** With too few rows, the notes are left out first, and then the steps that are done. */
+export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): readonly Row[] {
+  const steps = listSteps(state);
+  if (steps.length === 0 || height <= 0) return [];
+  const rows = steps.map(({ text, keys, isDone }, i): Row => {
+    const name = ` ${i + 1}. ${text.padEnd(TEXT_CELLS)}`;
+    return isDone ? [dim(name), span(glyphs.holds, 'good')] : [span(name), span(keys, 'key')];
+  });
+  if (height < rows.length) return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
+  const why = [span(` ${keyFor(state.keymap, 'command')}why leader`, 'key'), dim(' tells who won')];
+  const notes = experiment.get(state).phase === 'killed' ? [why] : MEANINGS;
+  const spare = height - rows.length - notes.length;
+  const gap = (from: number): readonly Row[] => (spare >= from ? [[]] : []);
+  return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...notes];
+}

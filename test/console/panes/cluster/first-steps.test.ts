@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import type { State } from '../../../../src/console/state/state.ts';
+import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
+import { screenText } from '../../../support/console-state.ts';
+import { SimulatedConsole } from '../../../support/simulated-console.ts';
+
+it.each([
+  [80, 24],
+  [120, 29],
+  [120, 40],
+])('shows the next step until the experiment is over at %ix%i', async (columns, rows) => {
+  const cluster = await SimulatedConsole.open({ columns, rows });
+  expect(cluster.session.text).toMatch(
+    /1\. Write a key +:put hello world.*term +goes up.*commit +last entry that cannot be lost/s,
+  );
+  await cluster.type('put hello world');
+  expect(await cluster.pass(1_000)).toMatch(/hello +world.*2\. Choose the leader/s);
+  const { leader, nodes } = cluster.driver.status();
+  const moves = Array<string>(nodes.findIndex(({ id }) => id === leader)).fill('right');
+  expect(await cluster.press(...moves)).toMatch(/Choose the leader +✓.*3\. Kill it +f, then k/s);
+  await cluster.press('f');
+  await cluster.pass(1_000);
+  await cluster.press('k');
+  expect(await cluster.pass(2_000)).toMatch(/4\/5 up.*4\. Bring it back +u/s);
+  await cluster.press('u');
+  expect(await cluster.pass(2_000)).not.toMatch(/│ \d\. /);
+});
+
+it('offers only what the console may do', async () => {
+  const { state } = (await SimulatedConsole.open({ columns: 120, rows: 40 })).session;
+  const stepsWith = (changes: Partial<State>): string =>
+    screenText({ ...state, ...changes })
+      .match(/(?<=│ \d\. )\w+/g)
+      ?.join(' ') ?? '';
+  expect(stepsWith({})).toBe('Write Choose Kill Bring');
+  expect(stepsWith({ capabilities: new Set() })).toBe('Choose Explain Write');
+  expect(stepsWith({ writable: false })).toBe('Choose Explain Allow');
+  expect(stepsWith({ writable: false, pinned: 'Read-only.' })).toBe('Choose Explain');
+  expect(stepsWith({ replay: true })).toBe('');
+  expect(stepsWith({ narration: 'A scenario runs.' })).toBe('');
+  const { keymap } = buildKeymap(new Map([['up', 'k']]));
+  expect(screenText({ ...state, keymap })).toContain('f, then Enter');
+});
