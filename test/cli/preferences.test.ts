@@ -6,6 +6,7 @@ import { LessonProgressStore } from '../../src/lab/commands/lesson-progress-stor
 import { findLesson } from '../../src/lab/lesson/lessons.ts';
 import { INITIAL_LESSON_PROGRESS } from '../../src/lab/lesson/progress.ts';
 import type { CliDriverOptions, ClusterTarget } from '../../src/ops/terminal/io.ts';
+import { readUserSettings } from '../../src/ops/terminal/settings-file.ts';
 import { cli } from './fake-io.ts';
 
 let folder = '';
@@ -17,6 +18,16 @@ beforeEach(() => {
   mkdirSync(join(folder, 'raftkv-tui'));
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+it('requires the colon only while the preference says so', async () => {
+  const set = async (value: string): Promise<unknown> => [
+    (await cli(['config', 'set', 'colon', value], { env: env() })).exit,
+    readUserSettings(env()).isColonRequired,
+  ];
+  expect(await set('always')).toEqual([2, undefined]);
+  expect(await set('required')).toEqual([0, true]);
+  expect(await set('optional')).toEqual([0, undefined]);
+});
 
 describe('a damaged preferences file', () => {
   const COMMA = '{\n  "theme": "mono",\n  "cluster": "demo",\n}\n';

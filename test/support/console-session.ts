@@ -8,7 +8,7 @@ import { typingDueAt } from '../../src/console/frame/typing.ts';
 import type { Effect, Message } from '../../src/console/state/messages.ts';
 import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import type { State } from '../../src/console/state/state.ts';
-import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
+import type { ClusterDriver, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { createWriteProtection, withWriteGate } from '../../src/ops/cluster/write-gate.ts';
 import type { EditorOutcome } from '../../src/ops/commands/keys/value-edit.ts';
@@ -60,13 +60,14 @@ export class ConsoleSession {
 
   /** From now on, the console sees each change of the fake cluster, and can pause its view. */
   followCluster(): void {
-    const report = (): void => {
-      const [{ now, wall }, status] = [this.state, this.cluster.status()];
-      this.#recording.append(status, [], now, wall);
-      this.take({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, now, wall });
-    };
+    const report = (): void => this.report(this.cluster.status(), this.state);
     this.cluster.onStatus(() => queueMicrotask(report));
     report();
+  }
+
+  report(status: ClusterStatus, { now, wall }: Pick<State, 'now' | 'wall'>): void {
+    this.#recording.append(status, [], now, wall);
+    this.take({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, now, wall });
   }
 
   get state(): State {

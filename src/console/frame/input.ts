@@ -10,10 +10,12 @@ import { keyName } from '../input/key-input.ts';
 import { emit } from '../state/messages.ts';
 import { isInField, overlayOf, registry, show, viewOf } from '../state/pane.ts';
 import { closed, type State } from '../state/state.ts';
+import { strokes } from '../state/strokes.ts';
 import { renderFrame } from './frame.ts';
 import { interrupt } from './general-keys.ts';
+import { drainKeys, queueKey } from './key-queue.ts';
 import { overlayKey } from './route-key.ts';
-import { finishTyping, takeTypedKey } from './typing.ts';
+import { endTypingPause, finishTyping, takeTypedKey } from './typing.ts';
 
 /** Esc and the next key look like Alt with that key if they arrive together, as they do in tmux. */
 export function takeKey(state: State, key: LineEditorInputEvent): State {
@@ -29,7 +31,15 @@ function hasFunction(state: State, name: string): boolean {
   return isInField(state) ? isEditingKey(name) : registry.get(state).docks.some((dock) => dock.onKey(state, name) !== null);
 }
 
-function takeOneKey(before: State, key: LineEditorInputEvent): State {
+/** No key has come until `typingDueAt`. */
+export function takePause(state: State): State {
+  const { dueAt } = strokes.get(state);
+  return dueAt === null ? endTypingPause(state) : drainKeys(state, Math.max(dueAt, state.now), handleKey);
+}
+
+const takeOneKey = (state: State, key: LineEditorInputEvent): State => queueKey(state, key, handleKey);
+
+function handleKey(before: State, key: LineEditorInputEvent): State {
   // An error stays on the status line until the next key.
   const state = before.flash?.severity === 'error' ? { ...before, flash: null } : before;
   const name = keyName(key);
@@ -49,6 +59,8 @@ function tinyKey(state: State, key: LineEditorInputEvent): State {
 
 /** A click selects what is drawn there. It never changes the cluster, and never leaves a prompt or a question. */
 export function takeClick(before: State, x: number, y: number): State {
+  // The click would move the cursor under a key that was pressed before it.
+  if (strokes.get(before).waiting.length > 0) return before;
   const state = finishTyping(before);
   const target = findClickTarget(renderFrame(state, UTF8_GLYPHS).rows[y] ?? [], x);
   if (target === null || overlayOf(state)?.kind === 'prompt') return state;

@@ -9,12 +9,13 @@ import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
 import { shownOutage } from '../state/outage-reports.ts';
-import { overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
+import { isInField, overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
+import { word } from '../state/word.ts';
 import { firstFitting, solid } from '../widgets/box.ts';
 import { renderTortureLine } from '../widgets/torture.ts';
-import { heldLetters } from './typing.ts';
+import { isAtQuestion } from './typing.ts';
 
 export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain', warn: 'warn', error: 'bad' };
 
@@ -24,12 +25,18 @@ const BAND_CELLS = 45;
 /** `wall` is the present time, even if a past moment is shown. */
 export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): StatusLine {
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
-  if (own) return own;
-  const held = heldLetters(state);
-  const letters: Row = held === '' ? [] : [span(` ${held} `, 'active')];
-  const room = width - rowWidth(letters);
-  const notice = truncateRow(noticeRow(state, room, glyphs, wall), room, glyphs.ellipsis);
-  return { row: held === '' ? notice : [...fitRow(notice, room, glyphs.ellipsis), ...letters], x: null };
+  const needsInput = isInField(state) || isAtQuestion(state) || overlayOf(state)?.kind === 'menu';
+  if (word.get(state).held.length > 0 && !(own && needsInput)) return { row: waitingRow(state, width, glyphs), x: null };
+  return own || { row: truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis), x: null };
+}
+
+/** Stands in for the notice of an effect that has not begun. */
+function waitingRow(state: State, width: number, glyphs: Glyphs): Row {
+  const { held, text } = word.get(state);
+  const lines = held.flatMap((effect) => (effect.type === 'act' || effect.type === 'run-line' ? effect.line : []));
+  const notice = `Waiting for a pause in typing${lines.length === 0 ? '.' : `: ${lines.join(', ')}`}`;
+  const letters = [span(` ${sanitizeUntrustedText(text, width)} `, 'active')];
+  return [...fitRow(textRow(` ${sanitizeUntrustedText(notice, width)}`), width - rowWidth(letters), glyphs.ellipsis), ...letters];
 }
 
 function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): Row {

@@ -4,6 +4,7 @@ import { returnToLive, showMoment } from '../actions/travel.ts';
 import { type Effect, emit, type Message, takeEffects } from '../state/messages.ts';
 import { type Slot, slot } from '../state/slot.ts';
 import type { State } from '../state/state.ts';
+import { strokes } from '../state/strokes.ts';
 import { type Press, word } from '../state/word.ts';
 
 /** Effects that had begun when their keys were taken back. Their results are dropped. */
@@ -21,14 +22,19 @@ export function isFinal(effect: Effect): boolean {
   return effect.type !== 'preview' && effect.type !== 'redraw' && effect.type !== 'copy';
 }
 
-/** Takes the final effects out of those that were emitted since `before`. Only loads of data may overtake them. */
+/**
+ * Takes the final effects out of those that were emitted since `before`. Loads of data may overtake them. Other harmless effects
+ * may overtake only an action, which does not depend on the screen.
+ */
 export function holdEffects(after: State, before: State): State {
   const { state, effects } = takeEffects(after);
   const earlier = takeEffects(before).effects;
   return effects.slice(earlier.length).reduce(
     (next, effect) => {
-      const { held, started } = word.get(next);
-      const waits = isFinal(effect) || (held.length > 0 && effect.type !== 'task');
+      const { held, started, slip } = word.get(next);
+      // The `a` of `status` must not answer a lesson, and the `y` of `keys` must not replace the clipboard.
+      const followsSlip = slip !== null && (effect.type === 'lesson' || effect.type === 'copy');
+      const waits = isFinal(effect) || followsSlip || (held.some(({ type }) => type !== 'act') && effect.type !== 'task');
       return waits
         ? word.set(next, { held: [...held, effect] })
         : emit(word.set(next, { started: [...started, effect] }), effect);
@@ -39,7 +45,8 @@ export function holdEffects(after: State, before: State): State {
 
 export function releaseEffects(state: State): State {
   const { held, started } = word.get(state);
-  return held.reduce(emit, word.set(state, { held: [], started: [...started, ...held] }));
+  const timed = held.some(({ type }) => type === 'task') ? strokes.set(state, { lateStart: state.now }) : state;
+  return held.reduce(emit, word.set(timed, { held: [], started: [...started, ...held] }));
 }
 
 /** Applies a message. The result of a key's effect is held or dropped with that key. */

@@ -15,9 +15,8 @@ import { RTT_JITTER_MS, RTT_REFRESH_MS, steadyRoundTrips } from '../state/round-
 import { toShownStatus } from '../state/shown-status.ts';
 import { expireNotice, notify, type State } from '../state/state.ts';
 import { setTheme, setWritable } from './general-keys.ts';
-import { takeClick, takeKey } from './input.ts';
+import { takeClick, takeKey, takePause } from './input.ts';
 import { takeResult } from './take-back.ts';
-import { endTypingPause } from './typing.ts';
 import { applyDebugStatus } from './virtual-time.ts';
 
 const DATA_MESSAGES: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
@@ -41,7 +40,7 @@ function apply(state: State, message: Message): State {
     case 'key':
       return takeKey(state, message.key);
     case 'typing-pause':
-      return endTypingPause(state);
+      return takePause(state);
     case 'click':
       return takeClick(state, message.x, message.y);
     case 'trace':

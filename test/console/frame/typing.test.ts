@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
+import { isFinal } from '../../../src/console/frame/take-back.ts';
 import { TYPING_PAUSE_MS } from '../../../src/console/frame/typing.ts';
 import { DEFAULT_KEYMAP } from '../../../src/console/panes/all.ts';
 import { show } from '../../../src/console/state/pane.ts';
@@ -61,7 +62,8 @@ describe('a command without its colon', () => {
 
   it('reaches the prompt from an open page, after a move and after a shortcut', async () => {
     const page = show(consoleState(), 'output', { title: 'status', lines: ['a', 'b', 'c'], prose: false });
-    expect(type(page, ['put x 1']).effects.filter(({ type }) => type !== 'preview')).toEqual([]);
+    const typed = type(page, ['put x 1']);
+    expect([promptOf(typed.state), typed.effects.filter(isFinal)]).toEqual(['put x 1', []]);
     const moved = type(consoleState(), ['ll', 'set x 1']).state;
     expect([promptOf(moved), moved.nodeCursor]).toEqual(['set x 1', press(consoleState(), ['ll']).state.nodeCursor]);
     const session = new ConsoleSession();
@@ -175,13 +177,13 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
   });
 });
 
-it.each([40, 120])('leaves the question of t open if y follows within %i ms, like a key that is held down', async (gapMs) => {
+it.each([0, 10])('leaves the question of t open if y follows within %i ms, like pasted text', async (gapMs) => {
   const session = await open('overview');
   await session.pressApart(gapMs, ['t', 'y']);
   expect([session.state.overlay?.type, session.state.traffic.isRunning]).toEqual(['confirm', false]);
 });
 
-it.each([220, 300, 450, 700])('takes y as the answer %i ms after t or q', async (gapMs) => {
+it.each([40, 120, 220, 300, 450, 700])('takes y as the answer %i ms after t or q', async (gapMs) => {
   const session = await open('overview');
   await session.pressApart(gapMs, ['t', 'y']);
   expect(session.state.traffic.isRunning).toBe(true);

@@ -251,7 +251,10 @@ describe('faults from keys', () => {
   it('offers nothing that the cluster cannot do', () => {
     const { state } = press({ ...healthy(), capabilities: new Set() }, ['j']);
     expect(buildFaultMenu(state, selectedNodes(state))).toEqual([]);
-    expect(press(state, ['d']).effects).toMatchObject([{ type: 'preview', line: 'd' }]);
+    expect(press(state, ['d'])).toMatchObject({
+      effects: [],
+      state: { flash: { text: expect.stringContaining('d does nothing') } },
+    });
   });
 });
 

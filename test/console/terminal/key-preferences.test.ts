@@ -19,7 +19,7 @@ import {
   parseKeys,
   REBINDABLE_ACTIONS,
 } from '../../../src/console/terminal/key-preferences.ts';
-import { consoleState, press, promptOf } from '../../support/console-state.ts';
+import { consoleState, press } from '../../support/console-state.ts';
 import { ALL_CAPABILITIES } from '../../support/fake-driver.ts';
 import { FAKE_NOW } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
@@ -160,7 +160,7 @@ describe('with other keys for everything', () => {
     }
     const quit = press(here, [letterOf.get('quit') ?? '']);
     expect(quit.state.overlay?.type).toBe('confirm');
-    expect(promptOf(press(here, ['q']).state)).toBe('q');
+    expect(press(here, ['q']).state.flash?.text).toContain('q does nothing here.');
   });
 
   it('no view tells of the old ones', () => {
@@ -186,7 +186,7 @@ describe('with other keys for everything', () => {
 
   it('an action without a key has none, and the footer leaves it out', () => {
     const none = withKeys(new Map([['fault-menu', 'none']]));
-    expect(promptOf(press(none, ['f']).state)).toBe('f');
+    expect(press(none, ['f']).state.flash?.text).toContain('f does nothing here.');
     expect(footer(none)).not.toContain('fault');
     expect(footer(consoleState({ columns: 200, rows: 60 }))).toContain('f fault');
   });

@@ -15,13 +15,14 @@ import {
 import { applyValueEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
-import { keyName, QUESTION_DEAD_MS } from '../../input/key-input.ts';
+import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { findDraft, setDraft } from '../../state/drafts.ts';
 import { addToJournal } from '../../state/key-journal.ts';
 import { startTask } from '../../state/messages.ts';
 import { type Overlay, ownState, viewOf } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
+import { canAnswer } from '../../state/strokes.ts';
 import { openField } from '../../state/word.ts';
 import { draftOf, entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
@@ -61,7 +62,7 @@ export const valueEditor: Overlay<KeyEdit> = {
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
-      return edit.stage !== 'typing' && state.now - edit.since < QUESTION_DEAD_MS ? state : submit(state, edit, name === 'enter');
+      return edit.stage !== 'typing' && !canAnswer(state, edit.since) ? state : submit(state, edit, name === 'enter');
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);

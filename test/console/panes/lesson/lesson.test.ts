@@ -251,3 +251,12 @@ it('shows the logs on every page of figure 8', () => {
   const steps = LESSONS.find(({ name }) => name === 'figure-8')?.parts.flatMap((part) => part.steps) ?? [];
   expect([...new Set(steps.map(({ scene }) => scene))]).toEqual(['log']);
 });
+
+it('explains a wrong letter and takes the answer after it, but no answer from a typed command', () => {
+  const asked = shownIn(consoleState());
+  const answersOf = (letters: string): readonly unknown[] =>
+    press(asked, [letters]).effects.filter(({ type }) => type === 'lesson');
+  expect(screenText(press(asked, ['i']).state)).toContain('i does nothing here.');
+  expect(answersOf('ib')).toEqual([{ type: 'lesson', input: { type: 'choose', choice: 1 } }]);
+  expect(answersOf('save')).toEqual([]);
+});
