@@ -16,9 +16,9 @@ afterAll(() => void vi.unstubAllEnvs());
 const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
   idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /Write a key/],
   traffic: [/n\d leads term 1/, /all 5 .* k\d=#\d+/, /\d\d commits\/s/, /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/],
-  election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /\S{3} 2\/3/],
+  election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /2, needs 3/],
   partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/, /color +blue +\S red/, /n\d \(?stale/],
-  'no-quorum': [/WRITES STOPPED for \ds: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /\S{3} 2\/3/, /Next: heal/],
+  'no-quorum': [/WRITES STOPPED for \ds: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /2, needs 3/, /Next: heal/],
 };
 const CASES = Object.keys(FACTS).flatMap((name) =>
   [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({ name, columns, rows })),

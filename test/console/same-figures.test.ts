@@ -16,6 +16,6 @@ it('gives a killed node one lag, although it acknowledged entries after its last
 it('counts the same problems in the status line and in their list', () => {
   const status = { ...withNode(fakeClusterStatus(5), 'n4', { state: 'down' }), faults: [fakeFault(1, 'kill n4')] };
   const state = consoleState(SIZE, status);
-  expect(screenText(press(state, ['!']).state)).toContain('PROBLEMS 2');
-  expect(screenText(state)).toContain('! 2 problems');
+  expect(screenText(press(state, ['!']).state)).toContain('PROBLEMS 1');
+  expect(screenText(state)).toContain('! 1 problem');
 });

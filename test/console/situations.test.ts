@@ -84,7 +84,7 @@ describe('the console', () => {
     const cluster = await play('kill n3,n4,n5');
     await expectSummary(
       cluster,
-      [/WRITES STOPPED for \ds.* {2}1 fault/, /pre-vote.*down/, /2\/3/, /n3, n4 and n5 are down/, /n2 steps down/],
+      [/WRITES STOPPED for \ds.* {2}1 fault/, /pre-vote.*down/, /2, needs 3/, /n3, n4 and n5 are down/, /n2 steps down/],
       /^Writes are stopped: .* n3, n4 and n5 are down\. Next: heal 1$/,
     );
     await passWithTraffic(cluster, 2_000);
@@ -92,7 +92,7 @@ describe('the console', () => {
     const { events } = cluster.session.state;
     const since = cluster.driver.status().faults[0]?.since ?? 0;
     const attempts = events.items.filter(({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since);
-    expect(await cluster.type('why n2')).toContain(`(${attempts.length}th recorded attempt)`);
+    expect(await cluster.type('why n2')).toContain(`after ${attempts.length - 1} failed rounds`);
   });
 
   it('reports a long fault without a panel that would hide its effects', async () => {

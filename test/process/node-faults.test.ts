@@ -136,7 +136,7 @@ describe('a power loss', () => {
     const { driver, client } = await open();
     for (let i = 0; i < 50; i += 1) await client.put(`first ${i}`, String(i));
     const lost = await driver.act({ type: 'power-loss', nodes: ids(3), seed: 7, forMs: null });
-    expect(lost.text).toMatch(/^power lost on n1 \(\d+ changes not synced\), n2 .* n3 /);
+    expect(lost.text).toBe('power lost on n1, n2, n3');
     expect(driver.status().nodes.map(({ state }) => state)).toEqual(['down', 'down', 'down']);
     await driver.act({ type: 'heal', fault: null });
     await leaderOf(client, ids(3));

@@ -21,3 +21,12 @@ export function formatClockTime(wall: number, withMillis = true): string {
   const clock = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
   return withMillis ? `${clock}.${String(date.getMilliseconds()).padStart(3, '0')}` : clock;
 }
+
+export const startOfDay = (wall: number): number => new Date(wall).setHours(0, 0, 0, 0);
+
+/** Like `formatClockTime`, with the date unless it is that of `now`: `Nov 03 12:04:31`, or `Nov 03 2025 12:04:31` in another year. */
+export function formatPastTime(wall: number, now: number, withMillis = true): string {
+  const [date, time] = [new Date(wall), formatClockTime(wall, withMillis)];
+  if (startOfDay(wall) === startOfDay(now)) return time;
+  return `${date.toDateString().slice(4, date.getFullYear() === new Date(now).getFullYear() ? 10 : undefined)} ${time}`;
+}

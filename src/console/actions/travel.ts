@@ -1,6 +1,6 @@
 /** Time travel: every view shows a past moment, while live data are collected. In virtual time the same keys step. */
 
-import { formatClockTime } from '../../base/text/wording.ts';
+import { formatPastTime } from '../../base/text/wording.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import { withoutDuplicateFaults } from '../state/event-runs.ts';
 import { onVisibleNode } from '../state/filter.ts';
@@ -64,14 +64,14 @@ export const TRAVEL_KEYS: readonly Binding[] = [
 export function showMoment(state: State, { moment, move, begins = null }: Message & { type: 'moment' }): State {
   if (moment === null) {
     const back = move.endsWith('back');
-    const since = back && begins !== null ? `: the recording starts at ${formatClockTime(begins, false)}` : '';
+    const since = back && begins !== null ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}` : '';
     return notify(
       state,
       `No ${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'} is recorded${since}.`,
     );
   }
   const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
-  return showData({ ...state, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status) });
+  return showData({ ...state, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status, moment.wall) });
 }
 
 export function returnToLive(state: State): State {

@@ -5,7 +5,7 @@ import { formatAge } from '../../base/text/duration.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { formatLeader, formatUnknownCount } from '../../ops/commands/status-report.ts';
 import { isServing } from '../../ops/explain/connectivity.ts';
-import { findNamedLeader } from '../../ops/explain/diagnosis/reports.ts';
+import { findNamedLeader, isLoading, isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import type { FindingKind } from '../../ops/explain/finding.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { fitRow, plainText, type Row, rowWidth, span, spread, withText } from '../drawing/rows.ts';
@@ -62,10 +62,14 @@ function readablePart({ status }: State): Row {
 
 function summaryParts(state: State, glyphs: Glyphs): Row {
   const { status, rate, moment, checks } = state;
-  const up = status.nodes.filter(isServing).length;
+  const running = status.nodes.filter(isServing);
+  const up = running.filter(isReporting).length;
+  const starting = running.filter(isLoading).length;
+  const silent = running.length - up - starting;
+  const others = `${starting === 0 ? '' : `, ${starting} starting`}${silent === 0 ? '' : `, ${silent} not answering`}`;
   const leader = findLeaderNode(status);
   return [
-    span(`${up}/${status.nodes.length} up${formatUnknownCount(status)}`, up === status.nodes.length ? 'plain' : 'warn'),
+    span(`${up}/${status.nodes.length} up${others}${formatUnknownCount(status)}`, up === status.nodes.length ? 'plain' : 'warn'),
     leader === null
       ? span(formatLeader(status), findNamedLeader(status) === null ? 'warn' : 'leader')
       : span(

@@ -57,7 +57,7 @@ export function createState(panes: Registry, start: StateOptions): State {
     clusterFlags: {},
     isColonRequired: false,
     ...start,
-    status: toShownStatus(start.status),
+    status: toShownStatus(start.status, start.wall),
     pinned,
     writable: start.writable && pinned === null,
     keymap: start.capabilities.has('virtual-time') ? inVirtualTime(keymap) : keymap,

@@ -9,6 +9,7 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
   if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
     return 'state';
   if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'state';
+  if (before.endedFaults !== after.endedFaults) return 'state';
   let motion: Motion = 'none';
   for (const [i, node] of after.nodes.entries()) {
     const moved = node === before.nodes[i] ? 'none' : nodeMotion(before.nodes[i], node);

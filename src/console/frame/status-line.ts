@@ -2,7 +2,7 @@
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge } from '../../base/text/duration.ts';
-import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../base/text/wording.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { dim, fitRow, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -91,7 +91,7 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
 
 function momentText({ replay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
-  const where = `Showing ${formatClockTime(moment.wall)}`;
+  const where = `Showing ${formatPastTime(moment.wall, wall)}`;
   const position = `step ${formatWithCommas(count)} of ${formatWithCommas(of)}`;
   return replay ? `${where}, ${position}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${position}; Esc returns to live`;
 }

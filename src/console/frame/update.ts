@@ -78,7 +78,7 @@ function apply(state: State, message: Message): State {
 
 function takeData(before: State, message: Message & { type: 'data' }): State {
   const { ownsNodes, checks, events, dropped } = message;
-  const status = toShownStatus(message.status);
+  const status = toShownStatus(message.status, message.wall);
   const { now, wall, live } = before;
   const present = addEvents(live?.events ?? before.events.items, events);
   const items = live === null ? present : before.events.items;

@@ -4,7 +4,8 @@ import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
-import { listFindings } from '../../ops/explain/findings.ts';
+import { listLiveFindings } from '../../ops/explain/findings.ts';
+import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
 import { ShellSession } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
@@ -99,13 +100,13 @@ export class ScreenReaderAnnouncer {
 
   #diagnosis(): string {
     const context = {
-      status: this.#driver.status(),
+      status: applyRecentFaults(this.#driver.status(), Date.now()),
       events: [],
       wall: Date.now(),
       now: performance.now(),
       clusterFlags: this.#clusterFlags,
     };
-    const findings = listFindings(context);
+    const findings = listLiveFindings(context);
     const { severity, texts } = healthOf(context, findings);
     const [first] = findings;
     const { leader, term } = context.status;

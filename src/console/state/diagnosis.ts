@@ -5,15 +5,20 @@ import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy } from '../../ops/commands/remedy.ts';
 import { describeNextStep, type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
-import { listFindings } from '../../ops/explain/findings.ts';
+import { listLiveFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
 import type { State } from './state.ts';
 
 export const findingsOf = memoize(['status', 'events', 'wall', 'now'], ({ events, ...moment }) =>
-  listFindings({ status: moment.status, events: events.items, wall: moment.wall, now: moment.now }),
+  listLiveFindings({ status: moment.status, events: events.items, wall: moment.wall, now: moment.now }),
 );
 
-export const problemsOf = (state: State): readonly Finding[] => findingsOf(state).filter(({ severity }) => severity !== 'info');
+/** The list of faults is a problem of its own only if it has one that no other problem names. */
+export function problemsOf(state: State): readonly Finding[] {
+  const problems = findingsOf(state).filter(({ severity }) => severity !== 'info');
+  const areNamed = state.status.faults.every((fault) => problems.some(({ faults }) => faults?.includes(fault)));
+  return areNamed ? problems.filter(({ kind }) => kind !== 'faults') : problems;
+}
 
 type ShownCluster = Pick<State, 'status'> & Pick<AdviceTarget, 'clusterFlags'>;
 

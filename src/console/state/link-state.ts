@@ -1,12 +1,30 @@
-/** Computes the state of the network link from one node to another. */
+/** Computes the state of the network link from one node to another. Every view reads it, and none the nodes' own reports. */
+
+import type { NodeId } from '../../base/brand.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
-import { observeLink } from '../../ops/explain/diagnosis/reports.ts';
-import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
+import { isLoading, isStarting, observeLink } from '../../ops/explain/diagnosis/reports.ts';
+import { findNewestLinkFault, listLinkFaults } from '../../ops/explain/link-rule.ts';
 import { memoize } from './memoize.ts';
 
 /** State of a link as the nodes observe it. `impaired`: it works, and a fault is set on it, whose effect may be yet to show. */
-export type LinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'lost' | 'unknown';
+export type LinkState = 'self' | 'ok' | 'impaired' | 'cut' | 'down' | 'starting' | 'lost' | 'unknown';
+
+const LINK_WORDS: Readonly<Record<LinkState, string>> = {
+  self: '',
+  ok: 'works',
+  impaired: 'has a fault',
+  cut: 'is cut: every message is dropped',
+  down: 'is down, since one of the two nodes is not running',
+  starting: 'is not connected yet, since one of the two nodes is starting',
+  lost: 'has no connection',
+  unknown: 'is unknown',
+};
+
+export const describeLinkState = (state: LinkState): string => LINK_WORDS[state];
+
+/** Leaves out the reason. */
+export const nameLinkState = (state: LinkState): string => LINK_WORDS[state].replace(/[:,].*/, '');
 
 export interface LinkSummary {
   readonly state: LinkState;
@@ -17,35 +35,48 @@ export interface LinkSummary {
 
 /** Computes the state of the network link between every two nodes, by `from>to`. */
 export const linksOf = memoize(['status', 'roundTrips'], ({ status, roundTrips }): ReadonlyMap<string, LinkSummary> => {
-  const { cuts } = computeConnectivity(status);
   const links = new Map<string, LinkSummary>();
   for (const from of status.nodes) {
-    for (const to of status.nodes)
-      links.set(`${from.id}>${to.id}`, linkOf(status, from, to, cuts, roundTrips.get(`${from.id}>${to.id}`) ?? null));
+    for (const to of status.nodes) {
+      const [name, state] = [`${from.id}>${to.id}`, linkStateOf(status, from, to)];
+      const reported = from.status?.links.find(({ peer }) => peer === to.id);
+      const pingMs = state !== 'unknown' && canExchange(status, from, to) ? roundTrips.get(name) : undefined;
+      // The pings of our nodes bypass an injected delay. Those of etcd go through the proxy that applies it.
+      const addedMs = from.database === undefined ? meanDelayMs(status, from.id, to.id) + meanDelayMs(status, to.id, from.id) : 0;
+      links.set(name, {
+        state,
+        rttMs: pingMs === undefined ? null : pingMs + addedMs,
+        queuedBytes: reported?.queuedBytes ?? 0,
+        failure: reported?.refusal ?? reported?.failure ?? null,
+      });
+    }
   }
   return links;
 });
 
-function linkOf(
-  status: ClusterStatus,
-  from: ObservedNode,
-  to: ObservedNode,
-  cuts: ReadonlySet<string>,
-  rttMs: number | null,
-): LinkSummary {
-  const reported = from.status?.links.find(({ peer }) => peer === to.id);
-  const view = (state: LinkState): LinkSummary => ({
-    state,
-    rttMs,
-    queuedBytes: reported?.queuedBytes ?? 0,
-    failure: reported?.refusal ?? reported?.failure ?? null,
-  });
-  if (from.id === to.id) return view('self');
-  if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return view('down');
-  if (from.unknown !== undefined) return view('unknown');
-  const observed = observeLink(status, from, to);
+export function linkStateOf(status: ClusterStatus, from: ObservedNode, to: ObservedNode): LinkState {
+  if (from.id === to.id) return 'self';
+  if ([from, to].some(({ state, unknown }) => state !== 'up' && unknown === undefined)) return 'down';
+  if (from.unknown !== undefined) return 'unknown';
   // Nodes of release 0.4.0 still hear a peer through an injected cut while it commits.
-  if (cuts.has(`${from.id}>${to.id}`)) return view('cut');
-  const hasFault = findNewestLinkFault(status, from.id, to.id) !== null;
-  return view(hasFault && (observed === 'ok' || observed === 'unknown') ? 'impaired' : observed);
+  if (hasInjectedCut(status, from.id, to.id)) return 'cut';
+  const observed = observeLink(status, from, to);
+  const isBroken = observed === 'lost' || observed === 'cut';
+  if ([from, to].some(isBroken ? isStarting : isLoading)) return 'starting';
+  return !isBroken && findNewestLinkFault(status, from.id, to.id) !== null ? 'impaired' : observed;
+}
+
+export const hasInjectedCut = (status: ClusterStatus, from: NodeId, to: NodeId): boolean =>
+  status.faults.length > 0 && computeConnectivity(status).cuts.has(`${from}>${to}`);
+
+const BLOCKED: readonly LinkState[] = ['cut', 'down', 'starting', 'lost'];
+
+/** Whether nothing is known that stops a request or its response. */
+export const canExchange = (status: ClusterStatus, one: ObservedNode, other: ObservedNode): boolean =>
+  !BLOCKED.includes(linkStateOf(status, one, other)) && !BLOCKED.includes(linkStateOf(status, other, one));
+
+/** The delays of several faults add up. */
+function meanDelayMs(status: ClusterStatus, from: NodeId, to: NodeId): number {
+  const bounds = listLinkFaults(status, from, to).flatMap(({ action }) => (action.only === undefined ? action.delayMs : []));
+  return bounds.reduce((sum, bound) => sum + bound / 2, 0);
 }

@@ -2,8 +2,9 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
-import { computeConnectivity } from '../../ops/explain/connectivity.ts';
-import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+import { canReplicate } from '../../ops/explain/connectivity.ts';
+import { isStarting, observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+import { hasInjectedCut, linkStateOf } from './link-state.ts';
 
 export interface NodeGroup {
   readonly nodes: readonly ObservedNode[];
@@ -11,19 +12,11 @@ export interface NodeGroup {
   readonly hasQuorum: boolean;
 }
 
-/** The time that a node and its peers get to connect after its start. */
-const CONNECT_MS = 5_000;
-
-/** An uptime of 0 is unknown. */
-export const isStarting = ({ state, status, silence }: ObservedNode): boolean =>
-  state === 'up' && (status === null ? silence === undefined : status.uptimeMs > 0 && status.uptimeMs < CONNECT_MS);
-
 /** Whether messages from one node to another are lost, by an injected fault or as the nodes observe it. */
 export function isCut(status: ClusterStatus, from: NodeId, to: NodeId): boolean {
-  const link = `${from}>${to}`;
-  if (status.faults.length > 0 && computeConnectivity(status).cuts.has(link)) return true;
-  if (!observeConnectivity(status).cuts.has(link)) return false;
-  return !status.nodes.some((node) => (node.id === from || node.id === to) && isStarting(node));
+  if (hasInjectedCut(status, from, to)) return true;
+  const [sender, receiver] = [from, to].map((id) => status.nodes.find((node) => node.id === id && canReplicate(node)));
+  return sender !== undefined && receiver !== undefined && ['cut', 'lost'].includes(linkStateOf(status, sender, receiver));
 }
 
 const GROUPS = new WeakMap<ClusterStatus, readonly NodeGroup[]>();

@@ -6,8 +6,9 @@
 import type { NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { isReporting, MAX_WAIT_MS } from '../../ops/explain/diagnosis/reports.ts';
+import { isLoading, isReporting, MAX_WAIT_MS } from '../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { listBriefFaults } from '../../ops/explain/recent-faults.ts';
 import { isCutOff, whyWritesStop } from './outage.ts';
 
 /** A time without a change of the leader, of the faults, or of why writes fail. It lasts until the next one begins. */
@@ -39,7 +40,8 @@ const MAX_PHASES = 1_000;
 /** The list of faults is polled, so the console learns of a fault up to this long after it began. */
 const FAULT_SEEN_MS = 1_500;
 
-const keyOf = ({ leader, term, reason, faults }: Phase): string => [leader, term, reason, ...faults.map(({ id }) => id)].join();
+const keyOf = ({ leader, term, reason, faults }: Phase): string =>
+  [leader, term, reason, ...faults.flatMap(({ id, since }) => [id, since])].join();
 
 export function addPhase(
   phases: readonly Phase[],
@@ -47,9 +49,22 @@ export function addPhase(
   at: number,
   evidence: Evidence = { events: [], previousAt: at },
 ): readonly Phase[] {
-  const { leader, faults } = cluster;
-  const phase = { at, leader, term: findLeaderNode(cluster)?.status?.term ?? 0, reason: whyWritesStop(cluster), faults };
+  const { leader } = cluster;
+  const brief = listBriefFaults(cluster).filter(
+    ({ since, until }) => since <= at && Math.max(until, since + FAULT_SEEN_MS) > evidence.previousAt,
+  );
+  const faults = brief.length === 0 ? cluster.faults : [...cluster.faults, ...brief];
   const last = phases.at(-1);
+  const term = findLeaderNode(cluster)?.status?.term ?? 0;
+  // One status cannot tell nodes that start from nodes that this console has not asked yet, but an outage before it can.
+  const isRestarting = last?.reason != null && term === 0 && cluster.nodes.some(isLoading);
+  const phase = {
+    at,
+    leader,
+    term,
+    reason: whyWritesStop(cluster) ?? (isRestarting ? 'no leader, nodes are starting' : null),
+    faults,
+  };
   if (last === undefined) return [phase];
   if (keyOf(last) === keyOf(phase)) return phases;
   const seenSince = Math.min(at, evidence.previousAt) - FAULT_SEEN_MS;
@@ -86,7 +101,11 @@ function datePhase(last: Phase, phase: Phase, cluster: ClusterStatus, earliest: 
   if (begins && waitMs >= MAX_WAIT_MS) return { ...phase, at: Math.max(last.at, phase.at - waitMs) };
   if (last.reason !== null && phase.reason === null) return phase;
   // A fault can be listed before its effect is seen. The last phase then began with it.
-  const fault = phase.faults.findLast(({ since }) => (since > earliest || (begins && since === earliest)) && since < phase.at);
+  // Writes continue for a while on a bad disk or clock, and a fault of clients never stops them.
+  const causes = begins
+    ? phase.faults.filter(({ kind }) => [...STOPPING_FAULTS, 'partition', 'link'].includes(kind))
+    : phase.faults;
+  const fault = causes.findLast(({ since }) => (since > earliest || (begins && since === earliest)) && since < phase.at);
   return { ...phase, at: fault?.since ?? phase.at };
 }
 

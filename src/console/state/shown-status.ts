@@ -3,8 +3,10 @@
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { alignStatuses } from '../../ops/explain/one-moment.ts';
+import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
 
-export const toShownStatus = (cluster: ClusterStatus): ClusterStatus => alignStatuses(withoutRemovedNodes(cluster));
+export const toShownStatus = (cluster: ClusterStatus, wall: number): ClusterStatus =>
+  alignStatuses(applyRecentFaults(withoutRemovedNodes(cluster), wall));
 
 /** The folder of a local cluster still lists a node that was removed through a URL. */
 function withoutRemovedNodes(cluster: ClusterStatus): ClusterStatus {

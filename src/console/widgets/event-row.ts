@@ -2,7 +2,7 @@
 
 import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
-import { formatClockTime } from '../../base/text/wording.ts';
+import { formatPastTime } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { clickable, dim, type Row, rowWidth, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -21,19 +21,25 @@ export interface EventLayout {
   /** The events that are drawn together. Their nodes get names that differ. */
   readonly shown: readonly ClusterEvent[];
   readonly width: number;
+  /** Any time of the shown day. Events of other days have their date. */
+  readonly today: number;
   /** Whether a long text continues on further rows. Otherwise it loses its last clauses. */
   readonly wraps: boolean;
   /** Whether to show milliseconds, the kind and the number of steps, as far as there is room. */
   readonly hasDetails?: boolean;
 }
 
-export function renderEvent(event: EventRow, { shown, width, wraps, hasDetails }: EventLayout, glyphs: Glyphs): readonly Row[] {
+export function renderEvent(
+  event: EventRow,
+  { shown, width, today, wraps, hasDetails }: EventLayout,
+  glyphs: Glyphs,
+): readonly Row[] {
   const isWide = width >= (hasDetails ? 60 : 90);
   const names = [...new Set(shown.flatMap((each) => each.node ?? []))];
   const name = sanitizeUntrustedText(shortenName(event.node ?? '', names, 8, glyphs.ellipsis), 8);
   const source = name === '' ? [] : [span(`${name} `, 'bold')];
   const head = [
-    dim(` ${formatClockTime(event.time, isWide)} `),
+    dim(` ${formatPastTime(event.time, today, isWide)} `),
     ...(hasDetails && width >= 100 ? [dim(padEndToWidth(event.kind, 9))] : []),
     ...(event.kind === 'command' ? [span('> ', 'key')] : source),
   ];

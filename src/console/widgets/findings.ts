@@ -72,6 +72,12 @@ export function renderFindingsPage(state: State, cursor: number, { height, width
   return fitRows([panelTitle(`PROBLEMS ${problems.length}`, width, glyphs), ...rows], height);
 }
 
+export function renderNodeFindings(state: State, id: string, width: number, glyphs: Glyphs): readonly Row[] {
+  return problemsOf(state)
+    .filter(({ kind, nodes }) => kind !== 'faults' && nodes.includes(id))
+    .flatMap((finding) => wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs));
+}
+
 function wrapRows(lead: string, text: string, style: Style, width: number, glyphs: Glyphs): readonly Row[] {
   const lines = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), width - lead.length - 1, glyphs.ellipsis);
   return lines.map((line, i) => [span(' '), span(i === 0 ? lead : ' '.repeat(lead.length), style), span(line, style)]);

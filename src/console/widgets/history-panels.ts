@@ -1,6 +1,6 @@
 /** The panels that show what the cluster has done lately: the timeline, plots and events. They take the room that a view leaves. */
 
-import { formatWithCommas } from '../../base/text/wording.ts';
+import { formatWithCommas, startOfDay } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
@@ -74,21 +74,26 @@ const drawTimeAt = memoize(
 );
 
 export const drawEventsPanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
-  height === 0 ? [] : framePanel(renderRecentEvents(state, width - 2, height - 1, glyphs), width, height, glyphs);
+  height === 0
+    ? []
+    : framePanel(renderRecentEvents(state, startOfDay(state.wall), width - 2, height - 1, glyphs), width, height, glyphs);
 
 const listMainEvents = memoize(['events'], ({ events }) => foldEvents(events.items).filter((event) => !isMinor(event)));
 
-const renderRecentEvents = memoize(['events', 'lesson'], (state, width: number, height: number, glyphs: Glyphs): Rows => {
-  const wraps = height > FULL_EVENTS_ROWS;
-  // The events of a lesson's set-up would only distract.
-  const since = state.lesson?.shown.showsKeys ? (state.lesson.shown.log?.since ?? 0) : 0;
-  const shown = listMainEvents(state)
-    .filter(({ time }) => time >= since)
-    .slice(1 - height);
-  const blocks = shown.map((event) => renderEvent(event, { shown, width, wraps }, glyphs));
-  while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
-  return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
-});
+const renderRecentEvents = memoize(
+  ['events', 'lesson'],
+  (state, today: number, width: number, height: number, glyphs: Glyphs): Rows => {
+    const wraps = height > FULL_EVENTS_ROWS;
+    // The events of a lesson's set-up would only distract.
+    const since = state.lesson?.shown.showsKeys ? (state.lesson.shown.log?.since ?? 0) : 0;
+    const shown = listMainEvents(state)
+      .filter(({ time }) => time >= since)
+      .slice(1 - height);
+    const blocks = shown.map((event) => renderEvent(event, { shown, width, today, wraps }, glyphs));
+    while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
+    return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
+  },
+);
 
 /** The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. The Events view has both. */
 const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>

@@ -14,7 +14,7 @@ import { normalLagOf } from '../state/rate.ts';
 import type { State } from '../state/state.ts';
 import { blanks } from './box.ts';
 import { drawLogBlocks, type LogScene } from './log-blocks.ts';
-import { countVotes, nodeState } from './node-state.ts';
+import { countVotes, formatTally, nodeState } from './node-state.ts';
 import { cursorAndMark, nodeLabel } from './nodes.ts';
 
 export interface LogOptions {
@@ -50,7 +50,7 @@ export function layOutLogs(
   const isShared = nodes.length > height && details === undefined;
   const cells = nodes.map((node) => [
     drawName(state, node, glyphs, options),
-    ...(details === undefined ? [] : drawDetails(state, node, details, width)),
+    ...(details === undefined ? [] : drawDetails(state, node, details, width, glyphs)),
   ]);
   const widths = (cells[0] ?? []).map((_, x) =>
     Math.min(MAX_COLUMN_CELLS, Math.max(...cells.map((row) => rowWidth(row[x] ?? [])))),
@@ -122,13 +122,22 @@ function drawName(state: State, node: ObservedNode, glyphs: Glyphs, { cursor, de
 }
 
 /** A lesson on a narrow screen gives the room of the votes to the commands. */
-function drawDetails({ status, lesson }: State, node: ObservedNode, details: 'vote' | 'role', width: number): readonly Row[] {
+function drawDetails(
+  { status, lesson }: State,
+  node: ObservedNode,
+  details: 'vote' | 'role',
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { word, style } = nodeState(node, status);
   const { term, votedFor } = node.status ?? {};
   const isNarrow = width < 98;
   const vote = [dim(votedFor === null ? 'no vote ' : `voted ${votedFor}`)].filter(() => votedFor !== undefined);
   if (details === 'vote') return [vote];
-  const role = `${word === 'leader' ? 'LEADER' : word} ${countVotes(node)?.join('/') ?? ''}`.trimEnd().padEnd(13);
+  const votes = countVotes(node);
+  const role = `${word === 'leader' ? 'LEADER' : word} ${votes === null ? '' : formatTally(...votes, glyphs)}`
+    .trimEnd()
+    .padEnd(13);
   const columns = [[span(role, style)], [span(`${isNarrow ? 'T' : 'term '}${term ?? '-'}`)]];
   return isNarrow && lesson !== null ? columns : [...columns, vote];
 }

@@ -13,6 +13,7 @@ import { countLaggingEntries, doesClusterReportLogEntries, lacksSnapshot } from 
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
+import { canExchange, linksOf } from '../state/link-state.ts';
 import { electionTimer } from '../state/liveness.ts';
 import { groupNodes, isCut, type NodeGroup } from '../state/node-groups.ts';
 import { whyWritesStop } from '../state/outage.ts';
@@ -133,14 +134,17 @@ function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number):
   return textRow(name, state === 'up' ? 'bold' : 'dim');
 }
 
+/** Beside a leader that reaches `3/5`, `2/3` would read as a majority. */
+const formatVotes = ([has, needs]: readonly [number, number]): string => `${has}, needs ${needs}`;
+
 function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
   const { word, glyph, style } = nodeState(node, status);
   const votes = countVotes(node);
   const name = word === 'leader' ? 'LEADER' : word;
   if (votes === null || glyph !== 'candidate') return { texts: [`${glyphs[glyph]} ${name}`, name], style };
   const short = word === 'candidate' ? 'vote' : 'pre';
-  const tally = formatTally(...votes, glyphs);
-  return { texts: [`${name} ${tally}`, `${short} ${tally}`, `${short} ${votes.join('/')}`], style };
+  const [tally, count] = [formatTally(...votes, glyphs), formatVotes(votes)];
+  return { texts: [`${name} ${count}`, `${name} ${tally}`, `${short} ${tally}`], style };
 }
 
 function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
@@ -156,7 +160,9 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
   const [role, votes, own] = [roleOf(scene, node), countVotes(node), problemOf(scene, node)];
   // A narrow card has its votes in the bottom line, unless a problem is shown there.
   const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
-  const problem: Phrase | null = isSplit ? { texts: [formatTally(...votes, glyphs), votes.join('/')], style } : own;
+  const problem: Phrase | null = isSplit
+    ? { texts: [`has ${formatVotes(votes)}`, formatVotes(votes), formatTally(...votes, glyphs)], style }
+    : own;
   const rows = [
     renderPhrase(isSplit ? { texts: [`${glyphs[glyph]} ${word}`, word], style } : role, room),
     pair('term', String(node.status?.term ?? '-')),
@@ -181,11 +187,18 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   if (node.state !== 'up' || status === null || node.unknown !== undefined || node.silence !== undefined) return [];
   if (status.role === 'leader') {
     const { running, voters } = observeConnectivity(cluster);
-    const reached = voters.filter((other) => running.has(other) && !isCut(cluster, id, other) && !isCut(cluster, other, id));
+    // A node in a later term rejects this leader's messages.
+    const reached = cluster.nodes.filter(
+      (other) =>
+        voters.includes(other.id) &&
+        running.has(other.id) &&
+        (other.status?.term ?? 0) <= status.term &&
+        canExchange(cluster, node, other),
+    );
     const tally = formatTally(reached.length, voters.length, glyphs);
     const count = `${reached.length}/${voters.length}`;
     return renderPhrase(
-      { texts: [`reaches ${tally}`, `reaches ${count}`, count], style: reached.length < voters.length ? 'warn' : 'dim' },
+      { texts: [`reaches ${tally} ${count}`, `reaches ${count}`, count], style: reached.length < voters.length ? 'warn' : 'dim' },
       width,
     );
   }
@@ -196,9 +209,9 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     return [dim('timer '), span(glyphs.fold.repeat(run), 'warn'), dim(glyphs.dot.repeat(cells - run))];
   }
   if (status.leader === null) return textRow('no leader', 'dim');
-  const rttMs = roundTrips?.get(`${status.leader}>${id}`);
+  const rttMs = roundTrips && linksOf({ status: cluster, roundTrips }).get(`${status.leader}>${id}`)?.rttMs;
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
-  const timed = rttMs === undefined ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
+  const timed = rttMs == null ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
   return renderPhrase({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
 }
 

@@ -6,6 +6,7 @@ import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
 import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
+import { isDiskStalled, isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { lacksMetrics } from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { labelled, panelTitle, wrapLabelled } from '../drawing/panel.ts';
@@ -50,7 +51,9 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
     labelled([
       [' fsync p50', measured(formatDurationMs(status.sync.p50Ms))],
       ['p99', measured(formatDurationMs(status.sync.p99Ms))],
-      ['worst', measured(formatDurationMs(status.sync.maxMs))],
+      isReporting(node) && isDiskStalled(node)
+        ? ['a write has waited', formatAge(status.diskWaitMs ?? 0)]
+        : ['worst', measured(formatDurationMs(status.sync.maxMs))],
     ]),
     labelled([
       [' memory', measured(formatByteSize(roundedTo(status.memoryBytes, 4_194_304)))],
@@ -77,13 +80,13 @@ function etcdApiRows({ etcdApi }: MemberStatus, width: number): readonly Row[] {
   ]);
 }
 
-function voteRows({ votes }: MemberStatus): readonly Row[] {
+function voteRows({ role, term, votes }: MemberStatus): readonly Row[] {
   if (votes === null) return [];
   const granted = joinWithConjunction(votes.granted.map(String)) || 'none';
   const refused = joinWithConjunction(votes.refused.map(String)) || 'none';
   return [
     labelled([
-      [' votes from', granted],
+      [role === 'pre-candidate' ? ` pre-votes for term ${term + 1} from` : ' votes from', granted],
       ['refused by', refused],
     ]),
   ];

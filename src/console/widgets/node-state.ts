@@ -29,10 +29,10 @@ export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'l
   return state(status.role === 'candidate' ? 'candidate' : 'pre-vote', 'candidate', 'warn');
 }
 
-/** `●●○ 2/3` */
+/** `●●○` */
 export function formatTally(count: number, of: number, glyphs: Glyphs): string {
   const { yes, no } = shapesOf(glyphs);
-  return `${yes.repeat(Math.min(count, of))}${no.repeat(Math.max(0, of - count))} ${count}/${of}`;
+  return `${yes.repeat(Math.min(count, of))}${no.repeat(Math.max(0, of - count))}`;
 }
 
 /** The votes that a candidate has, and those that it needs; null for other nodes. */
@@ -42,9 +42,9 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
 }
 
 /** One word for a fault. It is more exact than the kind, which is `link` for a cut. */
-export function faultWord({ command, kind, label }: ActiveFault): string {
+export function faultWord({ kind, label }: ActiveFault): string {
   if (kind === 'client-link') return 'client';
-  return label === command ? kind : 'cut';
+  return /^(cut|stall|rot) /.exec(label)?.[1] ?? kind;
 }
 
 /** Five is a prime, so the colours also differ if the terms advance by two, three or four. */

@@ -135,7 +135,9 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
 function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   if (columns.every(({ phases }) => phases.every(({ faults }) => faults.length === 0))) return [];
   const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));
-  const starts = active.map((faults, x) => faults.findLast(({ id }) => !active[x - 1]?.some((fault) => fault.id === id)));
+  const starts = active.map((faults, x) =>
+    faults.findLast(({ id, since }) => !active[x - 1]?.some((fault) => fault.id === id && fault.since === since)),
+  );
   const cells = active.map(({ length }, x) => {
     if (starts[x]) return glyphs.commit;
     return length > 0 ? shapesOf(glyphs).lasting : ' ';

@@ -2,8 +2,8 @@
 
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterAction } from '../../ops/cluster/driver.ts';
-import { cutCommandOf } from '../../ops/cluster/faults/active-fault.ts';
 import { formatFaultCommand } from '../../store/fault/cluster-faults.ts';
+import { cutCommandOf } from '../../store/fault/fault-label.ts';
 
 export const STEP = 'step';
 

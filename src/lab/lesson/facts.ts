@@ -119,6 +119,15 @@ export class LessonFacts {
     return led === null || done === null ? null : Math.round(led.at - done.from);
   }
 
+  /** Whether the first node to campaign after a command of the lesson did so because its leader's connection had closed. */
+  sawConnectionClose(words: string): boolean {
+    const from = this.statement(words)?.from ?? Number.POSITIVE_INFINITY;
+    const [first] = this.#eventsOf('election')
+      .filter(({ at }) => at >= from)
+      .sort((a, b) => a.at - b.at);
+    return first?.event.reason.endsWith(' seems to be gone') === true;
+  }
+
   /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */
   candidacies(words: string): readonly ElectionCandidateVotes[] {
     const from = this.statement(words)?.from;

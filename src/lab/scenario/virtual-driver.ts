@@ -96,6 +96,7 @@ export class VirtualDriver implements ClusterDriver {
       leader: this.leader(),
       term: asTerm(newest),
       faults: this.#host.ledger.faults.map(toActiveFault),
+      endedFaults: this.#host.endedFaults,
     };
   };
 
@@ -255,11 +256,12 @@ export class VirtualDriver implements ClusterDriver {
     return result;
   }
 
-  #stall(nodes: readonly NodeId[], ms: number): ClusterActionResult {
+  async #stall(nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
     for (const node of nodes.flatMap((id) => this.#cluster.nodes.get(id) ?? [])) {
       node.pause();
       this.#cluster.queue.after(ms, () => node.resume());
     }
+    await this.#faults.recordStall(nodes, ms);
     return { text: `stalled ${nodes.join(', ')}`, fault: null };
   }
 

@@ -1,8 +1,9 @@
 /** Applies faults to simulated machines. */
 import type { NodeId } from '../../base/brand.ts';
-import type { NodeProcessState } from '../../ops/cluster/driver.ts';
+import type { EndedFault, NodeProcessState } from '../../ops/cluster/driver.ts';
+import { addEndedFaults, findEndedFaults } from '../../ops/cluster/faults/ended-faults.ts';
 import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
-import { combineActiveFaultRules, EMPTY_LEDGER, type FaultLedger } from '../../ops/cluster/faults/ledger.ts';
+import { combineActiveFaultRules, EMPTY_LEDGER, type FaultLedger, toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
@@ -13,6 +14,7 @@ export class VirtualFaultHost implements FaultHost {
   /** Whether a cut also loses the messages that are already on the link. Runs that 0.3.0 saved depend on their arrival. */
   cutsInFlight = false;
   ledger = EMPTY_LEDGER;
+  endedFaults: readonly EndedFault[] = [];
   readonly #cluster: SimCluster;
   readonly #offsets = new Map<NodeId, number>();
   #turn: Promise<unknown> = Promise.resolve();
@@ -46,9 +48,8 @@ export class VirtualFaultHost implements FaultHost {
     return null;
   }
 
-  async losePower(id: NodeId): Promise<string> {
+  async losePower(id: NodeId): Promise<void> {
     this.#cluster.nodes.get(id)?.losePower();
-    return 'changes that were not synced';
   }
 
   async corrupt(id: NodeId): Promise<string> {
@@ -60,7 +61,12 @@ export class VirtualFaultHost implements FaultHost {
     return this.ledger;
   }
 
+  async recordEnded(faults: readonly EndedFault[]): Promise<void> {
+    this.endedFaults = addEndedFaults(this.endedFaults, faults);
+  }
+
   async write(ledger: FaultLedger): Promise<void> {
+    void this.recordEnded(findEndedFaults(this.ledger.faults.map(toActiveFault), ledger.faults, this.now()));
     this.ledger = ledger;
     const rules = combineActiveFaultRules(ledger);
     // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules expire.

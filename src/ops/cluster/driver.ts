@@ -186,6 +186,11 @@ export interface ActiveFault extends StoredFault {
   readonly hits?: readonly string[];
 }
 
+/** A fault that was healed, or one that needs no healing. `until` is its end, which is in the future during a stall. */
+export interface EndedFault extends ActiveFault {
+  readonly until: number;
+}
+
 /** The latest known status of the whole cluster. A new object is created only when something has changed. */
 export interface ClusterStatus {
   readonly name: string;
@@ -204,6 +209,8 @@ export interface ClusterStatus {
   readonly leader: NodeId | null;
   readonly term: Term;
   readonly faults: readonly ActiveFault[];
+  /** The latest ones, oldest first. Their symptoms may outlast them. */
+  readonly endedFaults?: readonly EndedFault[];
   /** The election timeout with which this program has started nodes that do not report theirs. */
   readonly electionMs?: number | undefined;
   readonly polling?: StatusPollingLoad | undefined;

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 import { ClusterError, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { formatDuration } from '../../base/text/duration.ts';
 import type { Call } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -337,9 +338,10 @@ export class NativeDriver implements ClusterDriver {
 
   async #stall(local: LocalDriverOptions, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
     await Promise.all(nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })));
-    const text = `stall ${nodes.join(',')} ${ms}ms`;
-    this.#watch.reportFault('stall', text);
-    return { text, fault: null };
+    const label = `stall ${nodes.join(',')} ${formatDuration(ms)}`;
+    this.#watch.reportFault('stall', label);
+    await local.faults.recordStall(nodes, ms);
+    return { text: `stall ${nodes.join(',')} ${ms}ms`, label, fault: null };
   }
 
   async #transfer(admin: ClusterClient, to: NodeId, signal?: AbortSignal): Promise<ClusterActionResult> {

@@ -10,6 +10,7 @@ import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
+import { cutCommandOf, formatFaultLabel, nameLayout } from '../../store/fault/fault-label.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
 import {
@@ -19,7 +20,6 @@ import {
   type ClusterDriver,
   isMembershipChangeAction,
 } from '../cluster/driver.ts';
-import { cutCommandOf } from '../cluster/faults/active-fault.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
@@ -207,9 +207,11 @@ export async function runAction(
 function describeDone(action: ClusterAction, { label, text, unreached }: ClusterActionResult): string {
   const remark = unreached === undefined ? '' : ` (${unreached})`;
   if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;
-  if (action.type === 'partition') return `partitioned ${formatGroups(action.groups)}${remark}`;
-  const cut = action.type === 'link' ? cutCommandOf(action) : null;
-  return cut === null ? (label ?? text) : `${cut}${remark}`;
+  if (action.type === 'partition')
+    return `partitioned ${nameLayout(action.groups) === 'ring' ? 'into a ring' : formatGroups(action.groups)}${remark}`;
+  if (action.type === 'link' || action.type === 'clock') return `${formatFaultLabel(action)}${remark}`;
+  if (action.type === 'campaign') return `${text}; nodes that still hear a leader will refuse`;
+  return label ?? text;
 }
 
 /** The console's events name a `link` that drops everything as `cut`, like the list of faults. */

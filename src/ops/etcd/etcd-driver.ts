@@ -42,7 +42,7 @@ export interface LocalEtcdMemberController {
   retire(node: NodeId): Promise<readonly string[]>;
   /** Starts the proxy between the members again if it is missing. Resolves with whether it was. */
   reviveProxy(): Promise<boolean>;
-  poll(): Promise<ClusterStatus['faults']>;
+  poll(): Promise<Pick<ClusterStatus, 'faults' | 'endedFaults'>>;
   detach(): void;
   close(): Promise<void>;
 }
@@ -107,11 +107,11 @@ export class EtcdDriver implements ClusterDriver {
     const text = await local.reviveProxy().then(revived, errorMessageOf);
     if (text !== null) this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
     const { store } = this.#observer;
-    const [faults, ...found] = await Promise.all([
+    const [{ faults, endedFaults }, ...found] = await Promise.all([
       local.poll(),
       ...store.status.nodes.map(async ({ id }) => ({ id, process: await findProcess(id) })),
     ]);
-    store.updateFaults(faults);
+    store.updateFaults(faults, endedFaults);
     for (const { id, process } of found) if (process !== null) store.updateNode(id, process);
   };
 

@@ -18,7 +18,7 @@ import {
   spawnFaultCleanupGuard,
   spawnFaultExpiryGuard,
 } from '../cluster/faults/guard-process.ts';
-import { readLedger, toActiveFault } from '../cluster/faults/ledger.ts';
+import { readActiveFaults, readEndedFaults } from '../cluster/faults/ledger.ts';
 import { localFaults } from '../cluster/faults/local-faults.ts';
 import { proxiedMemberAccess } from '../cluster/faults/node-access.ts';
 import { writeEtcdConfigs } from '../cluster/files/etcd-config.ts';
@@ -227,7 +227,8 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   }
 
   async poll(): ReturnType<LocalEtcdMemberController['poll']> {
-    return (await readLedger(this.#options.dir)).faults.map(toActiveFault);
+    const { dir } = this.#options;
+    return { faults: await readActiveFaults(dir), endedFaults: await readEndedFaults(dir) };
   }
 
   detach(): void {

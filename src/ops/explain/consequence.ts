@@ -60,7 +60,10 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
       return predictLink(action.instead === true ? withoutFormer(status, action) : status, action);
     case 'client-link':
     case 'lose-reply':
-      return { level: 0, text: `${describeClientFault(action)}${forDuration(action.forMs)}; the nodes still reach each other` };
+      return {
+        level: 0,
+        text: `${describeClientFault(action)}${forDuration(action.forMs)}; the nodes and the console are not affected`,
+      };
     case 'restart':
       return predictRestart(status, action);
     case 'resume':
@@ -163,7 +166,10 @@ function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionCons
 function predictRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
   const damage = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} killed and bits of the log are flipped`;
   if (force) return { level: 2, text: `${damage}, even on a majority: acknowledged writes may be lost permanently` };
-  return { level: 1, text: `${damage}; after the restart a leader restores the entries, if a majority is undamaged` };
+  return {
+    level: 1,
+    text: `${damage}; the restart forces an election, and the new leader restores the entries, if a majority is undamaged`,
+  };
 }
 
 function withWords(words: string, { level, text }: ActionConsequence): ActionConsequence {
@@ -204,7 +210,7 @@ function predictSplit(status: ClusterStatus, action: ClusterAction & { type: 'pa
     : '';
   return {
     level: 0,
-    text: `${list(working)} ${working.length === 1 ? 'keeps' : 'keep'} quorum ${quorum}${election}${forDuration(action.forMs)}`,
+    text: `${list(working)} ${working.length === 1 ? 'keeps' : 'keep'} a majority${election}${forDuration(action.forMs)}`,
   };
 }
 

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import { formatAge } from '../../base/text/duration.ts';
-import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 
@@ -51,7 +51,7 @@ export function formatFaultList(faults: readonly ActiveFault[]): string {
 
 /** Formats the time of an event and its age: `at 12:04:31.220, 14s ago`. */
 export function formatEventTime({ wall }: ExplanationContext, time: number): string {
-  return `at ${formatClockTime(time)}, ${wall - time < 1_000 ? 'just now' : `${formatAge(wall - time)} ago`}`;
+  return `at ${formatPastTime(time, wall)}, ${wall - time < 1_000 ? 'just now' : `${formatAge(wall - time)} ago`}`;
 }
 
 /** Formats the time between two events: `96 ms`, `2.4 s`, `3m 05s`. */

@@ -94,6 +94,10 @@ export interface Finding {
   readonly remedy: readonly RemedyStep[];
   /** The injected faults that cause it. */
   readonly faults?: readonly ActiveFault[];
+  /** The fault that explains it, if no active one does. */
+  readonly endedFault?: ActiveFault;
+  /** It is a normal step of a start or a heal, so a console that watches does not count it as a problem. */
+  readonly isPassing?: boolean;
   /** For an outage: the findings that its remedy fixes. */
   readonly causes?: readonly Finding[];
 }
@@ -104,9 +108,9 @@ const OUTAGES: readonly FindingKind[] = ['replaced', 'no-contact', 'quorum', 'no
 export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
 
 /** The text of a finding with the faults that cause it: `n2 is down (fault 3: kill n2).` */
-export function describeFinding({ faults = [], text }: Finding): string {
+export function describeFinding({ endedFault, faults = [], text }: Finding): string {
   const [first, ...others] = faults;
-  if (first === undefined) return text;
+  if (first === undefined) return endedFault === undefined ? text : `${text.replace(/\.$/, '')} (after ${endedFault.label}).`;
   const cause = others.length === 0 ? `fault ${first.id}: ${first.label}` : `faults ${faults.map(({ id }) => id).join(', ')}`;
   return `${text.replace(/\.$/, '')} (${cause}).`;
 }

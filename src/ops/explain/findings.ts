@@ -3,9 +3,6 @@
  * injected faults only name the cause of a finding, and shorten its remedy to `heal`.
  */
 
-import { joinWithConjunction } from '../../base/text/wording.ts';
-import { MAX_SILENT_MS } from '../../store/replica/status.ts';
-import type { ActiveFault, ClusterStatus } from '../cluster/driver.ts';
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
 import { findDisplacedNodes } from './diagnosis/answers.ts';
 import { findOutage } from './diagnosis/availability.ts';
@@ -30,22 +27,10 @@ import { isInOldCluster } from './diagnosis/reports.ts';
 import { findRestartLoops } from './diagnosis/restarts.ts';
 import { findStorageProblems } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
-import { isHealEvent } from './explanation-context.ts';
-import { type Finding, type FindingKind, rankFindings, runCommand } from './finding.ts';
+import { type Finding, rankFindings } from './finding.ts';
+import { attributeToFaults } from './recent-faults.ts';
 
 export type { DiagnosisContext };
-
-/** The kinds of faults on a node that can cause a kind of finding about it. */
-const CAUSED_BY: Partial<Record<FindingKind, readonly ActiveFault['kind'][]>> = {
-  'node-down': ['kill', 'pause', 'power-loss', 'disk'],
-  restarts: ['disk'],
-  'disk-full': ['disk'],
-  'disk-stalled': ['disk'],
-  'slow-disk': ['disk'],
-  snapshot: ['disk'],
-  stuck: ['disk', 'link', 'isolate', 'partition'],
-  lag: ['disk', 'link', 'isolate', 'partition'],
-};
 
 export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const { audit, status } = context;
@@ -63,7 +48,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     known.some(({ kind, nodes }) => kind !== 'old-disk' && nodes.includes(id)) &&
     status.nodes.some((node) => node.id === id && (node.state === 'up' || isInOldCluster(node)));
   const displaced = findDisplacedNodes(status);
-  const unreachable = findUnreachableNodes(status, [
+  const unreachable = findUnreachableNodes(context, [
     ...refused,
     ...displaced.flatMap(({ nodes }) => nodes),
     ...status.nodes.map(({ id }) => id).filter(isExplained),
@@ -77,7 +62,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findPoorLinks(status),
     ...findLostNames(status, audit),
     ...findMachineProblems(status),
-    ...unreachable.map((finding) => excuseAfterHeal(finding, context)),
+    ...unreachable,
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
     ...findClientLimits(status),
@@ -89,23 +74,22 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findUpkeep(context),
   ];
   const examined = addStartProblems(status, audit, observed).map((finding) => addAddresses(status, audit, finding));
-  const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, status)));
+  const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, context)));
   const outage = findOutage(status, causes);
   return outage === null ? causes : rankFindings([outage, ...causes]);
 }
 
-/** After a heal, nodes report the silence of the fault until their next pings arrive. That is no evidence about the network. */
-function excuseAfterHeal(finding: Finding, { events, wall }: DiagnosisContext): Finding {
-  if ((finding.kind !== 'cut-off' && finding.kind !== 'link') || finding.faults?.length) return finding;
-  const heal = events.findLast(isHealEvent);
-  if (heal === undefined || wall - heal.time > MAX_SILENT_MS) return finding;
-  const text = `The links of ${joinWithConjunction(finding.nodes)} are recovering from a fault.`;
-  return { ...finding, severity: 'info', text, remedy: [] };
+/** The findings for a user who watches the cluster: passing states are no problems, and one fault's cuts are one problem. */
+export function listLiveFindings(context: DiagnosisContext): readonly Finding[] {
+  const all = listFindings(context).map((finding): Finding => (finding.isPassing ? { ...finding, severity: 'info' } : finding));
+  const causeOf = (finding: Finding): unknown =>
+    (finding.kind === 'cut-off' || finding.kind === 'link') && finding.faults?.length === 1 ? finding.faults[0] : finding;
+  return rankFindings([...Map.groupBy(all, causeOf).values()].map((group) => group.reduce(joinCuts)));
 }
 
-function attributeToFaults(finding: Finding, { faults: active }: ClusterStatus): Finding {
-  const faults =
-    finding.faults ??
-    active.filter(({ kind, nodes }) => CAUSED_BY[finding.kind]?.includes(kind) && nodes.some((id) => finding.nodes.includes(id)));
-  return faults.length === 0 ? finding : { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
-}
+const joinCuts = (first: Finding, next: Finding): Finding => ({
+  ...first,
+  nodes: [...new Set([...first.nodes, ...next.nodes])],
+  text: `${first.text.slice(0, -1)}; ${first.text.includes(' cut off ') ? next.text.replace(/ (is|are) cut off/, '') : next.text}`,
+  evidence: [...first.evidence, ...next.evidence],
+});

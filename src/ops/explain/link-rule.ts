@@ -10,11 +10,14 @@ export const NO_LINK_IMPAIRMENT: LinkImpairment = { bothWays: false, drop: 0, de
 
 type ActiveLinkFault = ActiveFault & { readonly action: ImpairLinkFaultAction };
 
-/** The newest fault on exactly the link `from` to `to`, in this direction; null if there is none. */
-export function findNewestLinkFault({ faults }: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): ActiveLinkFault | null {
+export const findNewestLinkFault = (status: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): ActiveLinkFault | null =>
+  listLinkFaults(status, from, to).at(-1) ?? null;
+
+/** The faults on exactly the link `from` to `to`, in this direction, oldest first. */
+export function listLinkFaults({ faults }: Pick<ClusterStatus, 'faults'>, from: NodeId, to: NodeId): readonly ActiveLinkFault[] {
   const covers = (link: ImpairLinkFaultAction): boolean =>
     (link.from === from && link.to === to) || (link.bothWays && link.from === to && link.to === from);
-  return faults.findLast((fault): fault is ActiveLinkFault => fault.action.type === 'link' && covers(fault.action)) ?? null;
+  return faults.filter((fault): fault is ActiveLinkFault => fault.action.type === 'link' && covers(fault.action));
 }
 
 /** Describes the impairment that `undo` restores on a link: `--delay 80ms`, `cut`; null if undo ends the fault. */

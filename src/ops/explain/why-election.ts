@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
-import { formatClockTime, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import {
@@ -59,17 +59,19 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   ];
 }
 
+/** The events of a node since it last had a leader. Its earlier attempts to be elected have ended. */
+export function listEventsWithoutLeader(events: readonly ClusterEvent[], id: NodeId): readonly ClusterEvent[] {
+  const own = events.filter(({ node }) => node === id);
+  return own.slice(own.findLastIndex(({ raft }) => raft?.type === 'role' && raft.leader !== null) + 1);
+}
+
 /** Takes the reason from the first pre-vote for that term, which is more specific than that of the vote. */
 function explainCandidacy(context: ExplanationContext, candidacy: ClusterEventOfRaftType<'election'>): string {
-  const election = context.events.find(
-    (event) =>
-      isRaftEventOfType(event, 'election') &&
-      event.node === candidacy.node &&
-      event.raft.preVote &&
-      event.raft.term === candidacy.raft.term,
+  const election = listEventsWithoutLeader(context.events.slice(0, context.events.indexOf(candidacy)), candidacy.node).find(
+    (event) => isRaftEventOfType(event, 'election') && event.raft.preVote && event.raft.term === candidacy.raft.term,
   );
   const reason = election !== undefined && isRaftEventOfType(election, 'election') ? election.raft.reason : candidacy.raft.reason;
-  const started = `${candidacy.node} started an election at ${formatClockTime(candidacy.time)}`;
+  const started = `${candidacy.node} started an election at ${formatPastTime(candidacy.time, context.wall)}`;
   // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
   if (reason === 'asked to' && candidacy.raft.term === 1) return `${started}: the cluster was new, and had no leader yet.`;
   const cause =

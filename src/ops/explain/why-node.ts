@@ -2,7 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
-import { formatClockTime, formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
 import type { ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
@@ -11,12 +11,16 @@ import {
   type ExplanationContext,
   findNewestRaftEvent,
   findObservedNode,
+  formatEventTime,
   formatFaultList,
+  isRaftEventOfType,
 } from './explanation-context.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
-import { explainVoteRefusals, findVoteRepliesToCandidate } from './why-election.ts';
+import { explainVoteRefusals, findVoteRepliesToCandidate, listEventsWithoutLeader } from './why-election.ts';
 import { explainLeadership } from './why-leader.ts';
 import { type Cause, explainBlockedLink, explainReplicationLag, explainStoppedNode, explainUnheardLeader } from './why-silent.ts';
+
+const RECENT_ATTEMPT_MS = 60_000;
 
 type Line = string | Cause;
 
@@ -77,18 +81,17 @@ function whyRole(context: ExplanationContext, node: ObservedNode, status: Member
     case 'pre-candidate':
       return whyCampaigning(context, node, status);
     default:
-      return whyFollowing(context, node, status);
+      return [...whyFollowing(context, node, status), ...explainRefusedAttempt(context, status)];
   }
 }
 
 function whyCampaigning(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   const { status: cluster } = context;
-  const election = findNewestRaftEvent(context, 'election', (event) => event.node === node.id);
-  // Only the attempts since the node last had a leader count. A vote continues the attempt of its pre-vote.
-  const own = context.events.filter((event) => event.node === node.id);
-  const since = own.slice(own.findLastIndex(({ raft }) => raft?.type === 'role' && raft.leader !== null) + 1);
-  const attempts = since.filter(({ raft }) => raft?.type === 'election' && raft.preVote).length;
-  const often = attempts > 1 ? ` (${ordinal(attempts)} recorded attempt)` : '';
+  const elections = listEventsWithoutLeader(context.events, node.id).filter((event) => isRaftEventOfType(event, 'election'));
+  // The first attempt has the cause, and a vote continues the attempt of its pre-vote.
+  const [election] = elections;
+  const failures = elections.filter(({ raft }) => raft.preVote).length - 1;
+  const often = failures > 0 ? `, after ${formatCountWithNoun(failures, 'failed round')}` : '';
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
   const quorum = majority(listVoters(cluster).length);
@@ -114,11 +117,12 @@ const because = (fact: string, cause: Cause): Cause => ({ ...cause, text: `${fac
 const reasonOf = (reason: string | undefined, node: string): string =>
   reason === undefined || reason === '' ? 'its election timeout expired' : formatElectionReason(reason, node);
 
-function ordinal(count: number): string {
-  const last = count % 10;
-  const isTeen = Math.floor(count / 10) % 10 === 1;
-  const suffix = ['th', 'st', 'nd', 'rd'][last] ?? 'th';
-  return `${count}${isTeen ? 'th' : suffix}`;
+/** An attempt that the others refuse is over within milliseconds, so no status shows it. */
+function explainRefusedAttempt(context: ExplanationContext, { id, term }: MemberStatus): readonly string[] {
+  const attempt = findNewestRaftEvent(context, 'election', ({ node }) => node === id);
+  if (attempt === null || attempt.raft.term <= term || context.wall - attempt.time > RECENT_ATTEMPT_MS) return [];
+  const refusals = explainVoteRefusals(findVoteRepliesToCandidate(context, id));
+  return refusals.length === 0 ? [] : [`It asked for pre-votes ${formatEventTime(context, attempt.time)}.`, ...refusals];
 }
 
 function whyFollowing(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
@@ -137,7 +141,7 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
       `${node.id} follows ${status.leader} in term ${status.term}: it does not know yet that ${leader.id} leads term ${cluster.term}.`,
     ];
   const since = findNewestRaftEvent(context, 'role', (event) => event.node === node.id && event.raft.role === 'follower');
-  const from = since === null ? '' : `, since ${formatClockTime(since.time)}`;
+  const from = since === null ? '' : `, since ${formatPastTime(since.time, context.wall)}`;
   const follows = `${node.id} follows ${leader.id} in term ${status.term}${from}.`;
   // The leader reports no progress if it cannot be asked, or is a member of etcd without pages.
   if (!leader.status?.peers.length) return [follows];

@@ -2,14 +2,10 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { faultsBlockingLink } from './connectivity.ts';
+import { hasBlockedDisk } from './diagnosis/margin.ts';
 import { isConnected, observeConnectivity } from './diagnosis/reports.ts';
-import {
-  activeFaultsOnNode,
-  type ExplanationContext,
-  findObservedNode,
-  formatEventTime,
-  formatFaultList,
-} from './explanation-context.ts';
+import { type ExplanationContext, findObservedNode, formatEventTime, formatFaultList } from './explanation-context.ts';
+import { findFailedOperation, findStall, listActiveCauses } from './recent-faults.ts';
 
 /** Duration of an fsync in milliseconds above which a node's lag is explained by its slow disk. */
 const SLOW_SYNC_MS = 100;
@@ -30,8 +26,14 @@ export function explainStoppedNode(context: ExplanationContext, node: ObservedNo
   if (node.unknown !== undefined) return `its state is unknown: ${node.unknown}`;
   if (node.state === 'up') return null;
   if (node.silence !== undefined) return `${node.state === 'down' ? 'it is down' : 'it does not answer'}: ${node.silence}`;
-  const kind = node.state === 'down' ? 'kill' : 'pause';
-  const fault = activeFaultsOnNode(context.status, node.id).find((each) => each.kind === kind);
+  const stall = node.state === 'paused' ? findStall(context, node.id) : undefined;
+  if (stall !== undefined) return `its process is blocked: ${stall.label}`;
+  const failed = findFailedOperation(context.status, node);
+  const causes = listActiveCauses(context.status, { kind: 'node-down', nodes: [node.id] });
+  if (failed !== null) return `it is down after a failed ${failed}: ${formatFaultList(causes)}`;
+  const fault = causes.find(({ kind }) =>
+    node.state === 'paused' ? kind === 'pause' : kind === 'kill' || kind === 'power-loss',
+  );
   const end = context.events.findLast((event) => event.kind === 'process' && event.node === node.id);
   const what = node.state === 'down' ? 'it is down' : 'its process is paused';
   if (fault === undefined && node.exitReason !== undefined) return `${what}: ${node.exitReason.replace(/\.$/, '')}`;
@@ -65,6 +67,10 @@ export function explainReplicationLag(context: ExplanationContext, leader: Obser
   if (stopped !== null) return { text: stopped };
   const blocked = explainBlockedLink(context, leader.id, node.id) ?? explainBlockedLink(context, node.id, leader.id);
   if (blocked !== null) return blocked;
+  if (hasBlockedDisk(node)) return { text: `its disk ${node.status?.fullDisk === undefined ? 'does not answer' : 'is full'}` };
+  if (node.status?.repairing) return { text: `${leader.id} is restoring its log` };
+  const disk = listActiveCauses(context.status, { kind: 'disk-stalled', nodes: [node.id] });
+  if (disk.length > 0) return blame('its disk has a fault', disk);
   const slow = context.status.faults.filter(
     ({ kind, nodes }) => kind === 'link' && nodes.includes(node.id) && nodes.includes(leader.id),
   );

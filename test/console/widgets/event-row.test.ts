@@ -9,7 +9,9 @@ import { fakeEvent } from '../../support/fake-picture.ts';
 /** The text has 30 cells. */
 function draw(text: string, wraps: boolean, kind: ClusterEvent['kind'] = 'note'): readonly string[] {
   const event = fakeEvent(1, text, { node: null, kind });
-  return renderEvent(event, { shown: [event], width: 41, wraps }, UTF8_GLYPHS).map((row) => plainText(row).slice(10));
+  return renderEvent(event, { shown: [event], today: event.time, width: 41, wraps }, UTF8_GLYPHS).map((row) =>
+    plainText(row).slice(10),
+  );
 }
 
 it.each([
@@ -38,6 +40,21 @@ it('keeps the selected event whole on the screen among wrapped ones', () => {
 it('shows that a command failed even if the reason does not fit', () => {
   const text = 'link n1 n2 --drop 30%: (error) this cluster cannot drop single messages';
   const event = fakeEvent(1, text, { node: null, kind: 'command', severity: 'error' });
-  const rows = renderEvent(event, { shown: [event], width: 44, wraps: false }, UTF8_GLYPHS);
+  const rows = renderEvent(event, { shown: [event], today: event.time, width: 44, wraps: false }, UTF8_GLYPHS);
   expect(rows.map((row) => plainText(row).slice(10))).toEqual(['> error: link n1 n2 --drop 30%']);
+});
+
+it.each([
+  [new Date(2026, 5, 2, 0, 0, 5), /(?<!Jun 02 )00:00:05/],
+  [new Date(2026, 5, 1, 23, 59, 5), /Jun 01 23:59:05/],
+  [new Date(2025, 5, 2, 0, 0, 5), /Jun 02 2025 00:00:05/],
+])('shows the date of an event at %s unless it is from today', (date, shown) => {
+  const items = [fakeEvent(1, 'took a snapshot', { time: date.getTime() })];
+  const state = {
+    ...consoleState({ columns: 120, rows: 40 }),
+    wall: new Date(2026, 5, 2, 0, 1).getTime(),
+    events: { items, dropped: 0 },
+  };
+  const list = { ...state, view: 'events' };
+  for (const each of [state, list, press(list, ['enter']).state]) expect(screenText(each)).toMatch(shown);
 });

@@ -51,7 +51,8 @@ describe('the cards', () => {
     const lines = text(partitionedUnderLoad()).split('\n');
     expect(lines[0]).toMatch(/majority: serves reads and writes +╳╳╳ +minority: cannot elect a leader/);
     expect(lines[1]).toMatch(/┏━ n1 ━+┓ ╭─ ▸n2 .* ╳╳╳ ╭─ n4/);
-    expect(lines[2]).toMatch(/LEADER.*follower.*follower.*╳╳╳.*pre-vote ●●○ 2\/3/);
+    expect(lines[2]).toMatch(/LEADER.*follower.*follower.*╳╳╳.*pre-vote/);
+    expect(lines.at(-1)).toContain('has 2, needs 3');
     expect(lines[4]).toMatch(/commit +3500.*commit +2400/);
   });
 

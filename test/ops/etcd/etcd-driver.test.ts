@@ -53,7 +53,7 @@ it('takes the state of its own processes from the system, and of a member that w
       ownsNodes: false,
       retire: async () => [],
       reviveProxy: async () => false,
-      poll: async () => [],
+      poll: async () => ({ faults: [] }),
       detach: () => {},
       close: async () => {},
     },

@@ -74,9 +74,9 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(5),
     partition('n1,n2', 'n3,n4,n5'),
     0,
-    'n3, n4, n5 keep quorum 3; n1 leads on the other side: a new leader within 1.5 s',
+    'n3, n4, n5 keep a majority; n1 leads on the other side: a new leader within 1.5 s',
   ],
-  ['leader stays', clusterStatusOf(5), partition('n1,n2,n3', 'n4,n5'), 0, 'n1, n2, n3 keep quorum 3'],
+  ['leader stays', clusterStatusOf(5), partition('n1,n2,n3', 'n4,n5'), 0, 'n1, n2, n3 keep a majority'],
   // The bug: nodes in overlapping groups counted as cut off from each other.
   [
     'a bridge',
@@ -283,7 +283,7 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     clusterStatusOf(3),
     { type: 'rot', nodes: ids('n2'), seed: null, force: false },
     1,
-    'n2 is killed and bits of the log are flipped; after the restart a leader restores the entries, if a majority is undamaged',
+    'n2 is killed and bits of the log are flipped; the restart forces an election, and the new leader restores the entries, if a majority is undamaged',
   ],
   [
     'campaign',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { ClusterEvent } from '../../../src/ops/cluster/driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakePeer, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
 const won = (ageMs: number, node: string, term: number): ClusterEvent => ({
@@ -127,8 +127,17 @@ describe('the doctor', () => {
     expect(examine(fakeClusterStatus(3), events.slice(0, -1))).toEqual([]);
     const transfer = { ...won(1_100, 'n2', 3), raft: { type: 'transfer', to: asNodeId('n1'), state: 'sent' } } as const;
     expect(examine(fakeClusterStatus(3), [...events, transfer])).toEqual([]);
-    const { raft: _, ...plain } = won(1_200, 'n2', 3);
-    expect(examine(fakeClusterStatus(3), [...events, { ...plain, kind: 'fault', text: 'kill n2', fault: 1 }])).toEqual([]);
+    const ended = (command: string, ageMs: number) =>
+      examine(
+        {
+          ...fakeClusterStatus(3),
+          endedFaults: [{ ...fakeFault(1, command, { since: FAKE_NOW - ageMs }), until: FAKE_NOW - ageMs }],
+        },
+        events,
+      );
+    expect(ended('kill n2', 1_200)).toEqual([]);
+    expect(ended('kill n2', 20_000)).toMatchObject([{ kind: 'leader-flaps' }]);
+    expect(ended('kill n3', 1_200)).toMatchObject([{ kind: 'leader-flaps' }]);
   });
 
   it('does not count the first election, whatever its term', () => {
@@ -156,15 +165,6 @@ describe('the doctor', () => {
     const status = withNode(withNode(fakeClusterStatus(5), 'n4', down, null), 'n3', {}, { fullDisk: { dir: '/data' } });
     expect(examine(status).map(({ kind }) => kind)).toEqual(['disk-full', 'node-down']);
   });
-});
-
-it('does not blame the network for the silence during a fault that has just been healed', () => {
-  const links = fakeClusterStatus(3).nodes[2]?.status?.links.map((link) => ({ ...link, silentMs: 4_000 })) ?? [];
-  const status = withNode(fakeClusterStatus(3), 'n3', {}, { links });
-  const afterHeal = (ageMs: number) =>
-    examine(status, [fakeEvent(1, 'healed: isolate n3', { kind: 'fault', severity: 'info', fault: 1, time: FAKE_NOW - ageMs })]);
-  expect(afterHeal(100)).toMatchObject([{ severity: 'info', text: 'The links of n3 are recovering from a fault.', fix: '' }]);
-  expect(afterHeal(3_000)).toMatchObject([{ severity: 'warn', fix: expect.stringContaining('check the network path') }]);
 });
 
 it('blames a slow disk for a missing leader only if its usual sync can delay an election', () => {

@@ -26,7 +26,7 @@ describe('a learner', () => {
         ],
         forMs: null,
       }),
-    ).toMatch(/^n2, n3 keep quorum 2; n1 leads on the other side/);
+    ).toMatch(/^n2, n3 keep a majority; n1 leads on the other side/);
   });
 
   it('is not expected to win an election', () => {

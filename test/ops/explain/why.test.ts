@@ -154,7 +154,7 @@ describe('why a node', () => {
       'asks for pre-votes',
       'n5',
       [
-        '(2nd recorded attempt)',
+        'after 1 failed round',
         'All messages from n1, the leader of term 8, are dropped by isolate n5 (fault 3).',
         'It has 1 of the 3 pre-votes',
         'n2 and n3 refused: each still got heartbeats from the leader',

@@ -1,14 +1,14 @@
 /** The Checks view: the invariants, and the results of checking them continuously. */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../../base/text/wording.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import type { ComparedLogRange, InvariantCheckResult, LinearizabilityStatus, SafetyChecks } from '../../../ops/cluster/driver.ts';
 import { FILTER, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY_PROBLEM } from '../../actions/keys.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { filterRemark, labelled, panelTitle } from '../../drawing/panel.ts';
-import { dim, EMPTY_ROW, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
+import { dim, EMPTY_ROW, type Row, rowWidth, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, rightColumn, table } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { type Keymap, keyFor } from '../../input/keymap.ts';
@@ -65,7 +65,11 @@ function formatInvariantReport({ promises, coverage, traffic }: SafetyChecks, ti
 
 const isViolated = ({ state }: InvariantCheckResult): boolean => state === 'broken';
 
-function renderChecks({ checks, moment, torture, keymap, filters, debug }: State, width: number, glyphs: Glyphs): readonly Row[] {
+function renderChecks(
+  { checks, moment, torture, keymap, filters, debug, wall }: State,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (checks === null) {
     const why = moment === null ? 'This cluster is not checked.' : 'No checks were recorded before this moment.';
     return [panelTitle('CHECKS', width, glyphs), [dim(` ${why}`)]];
@@ -84,11 +88,11 @@ function renderChecks({ checks, moment, torture, keymap, filters, debug }: State
     ]),
     ...(checks.promises.length === 0
       ? [textRow(' This engine does not show its logs, so no invariant is checked.', 'dim')]
-      : table(shown, columnsOf(shown, width, glyphs), width, glyphs)),
+      : table(shown, columnsOf(shown, wall, width, glyphs), width, glyphs)),
     // Separates two panels by an empty row, except during a torture run, whose progress takes the space.
     ...(torture === null ? [EMPTY_ROW] : []),
     ...(debug === null
-      ? [panelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs), ...trafficRows(traffic, width, glyphs, keymap)]
+      ? [panelTitle('OPERATIONS OF THIS CONSOLE', width, glyphs), ...trafficRows(traffic, width, glyphs, keymap, wall)]
       : []),
   ];
   return lines.map((line) => truncateRow(line, width, glyphs.ellipsis));
@@ -110,13 +114,18 @@ function renderCoverage({ from, to, behind, skipped }: ComparedLogRange): Row {
 }
 
 /** The MEANS column is hidden if it does not fit, unless it describes a violation. The report always includes it. */
-const columnsOf = (shown: readonly InvariantCheckResult[], width: number, glyphs: Glyphs): Columns<InvariantCheckResult> => [
+const columnsOf = (
+  shown: readonly InvariantCheckResult[],
+  wall: number,
+  width: number,
+  glyphs: Glyphs,
+): Columns<InvariantCheckResult> => [
   column('   INVARIANT', 100, ({ id, state }) => [
     span(` ${glyphOf(state, glyphs)} `, STYLES[state]),
     span(id.replaceAll('-', ' '), state === 'broken' ? 'bad' : 'plain'),
   ]),
   rightColumn('CHECKED', 90, ({ checked }) => textRow(formatWithCommas(checked), checked === 0 ? 'dim' : 'plain')),
-  column('LAST', 80, ({ lastAt }) => (lastAt === null ? '-' : formatClockTime(lastAt, false)), DIM),
+  column('LAST', 80, ({ lastAt }) => (lastAt === null ? '-' : formatPastTime(lastAt, wall, false)), DIM),
   column(
     'MEANS',
     70,
@@ -137,7 +146,13 @@ function glyphOf(state: InvariantCheckResult['state'], glyphs: Glyphs): string {
   return state === 'holds' ? glyphs.holds : glyphs.ellipsis;
 }
 
-function trafficRows(traffic: LinearizabilityStatus, width: number, glyphs: Glyphs, keymap: Keymap): readonly Row[] {
+function trafficRows(
+  traffic: LinearizabilityStatus,
+  width: number,
+  glyphs: Glyphs,
+  keymap: Keymap,
+  wall: number,
+): readonly Row[] {
   const { verdict, checked, waiting, unknown, leftOut, lastAt, detail } = traffic;
   if (verdict === 'none') {
     const none: Row =
@@ -151,13 +166,14 @@ function trafficRows(traffic: LinearizabilityStatus, width: number, glyphs: Glyp
     ['waiting', formatWithCommas(waiting)],
     ['unknown', formatWithCommas(unknown)],
     ['skipped', formatWithCommas(leftOut)],
-    ['last', lastAt === null ? '-' : formatClockTime(lastAt, false)],
   ]);
+  const last = labelled([['  last', lastAt === null ? '-' : formatPastTime(lastAt, wall, false)]]);
   const [glyph, words, style] = VERDICTS[verdict](glyphs);
   const line: Row = [span(` ${glyph} `, style), span(words, style), ...counts];
+  const lines = rowWidth([...line, ...last]) <= width ? [[...line, ...last]] : [line, [span(' '), ...last]];
   return detail === null
-    ? [line]
-    : [line, [span(`   ${sanitizeUntrustedText(detail, width)}`, 'bad')], [span('   '), ...howToSee(keymap)]];
+    ? lines
+    : [...lines, [span(`   ${sanitizeUntrustedText(detail, width)}`, 'bad')], [span('   '), ...howToSee(keymap)]];
 }
 
 const howToSee = (keymap: Keymap): Row => [

@@ -2,7 +2,7 @@
 
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatClockTime } from '../../../base/text/wording.ts';
+import { formatPastTime } from '../../../base/text/wording.ts';
 import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
 import { explainClusterEventCause } from '../../../ops/explain/why-event.ts';
 import { copy } from '../../actions/keys.ts';
@@ -33,7 +33,7 @@ export const eventPage: Overlay<{ readonly type: 'event'; readonly seq: number }
 function eventRows(state: State, seq: number, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const event = findEvent(state, seq);
   if (event === undefined) return [panelTitle('EVENT', width, glyphs), textRow(' This event is no longer stored.', 'dim')];
-  const about = [event.node ?? 'cluster', event.kind, event.severity, formatClockTime(event.time)]
+  const about = [event.node ?? 'cluster', event.kind, event.severity, formatPastTime(event.time, state.wall)]
     .map((part) => escapeForTerminal(part))
     .join('   ');
   const wrapped = (text: string): readonly string[] =>
@@ -61,7 +61,7 @@ function eventRows(state: State, seq: number, { width, height }: Area, glyphs: G
     panelTitle('VOTES', width, glyphs, textRow(remark, 'dim')),
     ...event.steps
       .filter((step) => visible.has(step))
-      .flatMap((step) => renderEvent(step, { shown: [...visible], width, wraps: false }, glyphs)),
+      .flatMap((step) => renderEvent(step, { shown: [...visible], width, wraps: false, today: event.time }, glyphs)),
   ];
 }
 function describePrediction(state: State, fault: number | null): readonly string[] {

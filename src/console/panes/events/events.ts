@@ -1,7 +1,7 @@
 /** The Events view: what has happened, the newest last. */
 
 import { clamp } from '../../../base/numbers.ts';
-import { formatWithCommas } from '../../../base/text/wording.ts';
+import { formatWithCommas, startOfDay } from '../../../base/text/wording.ts';
 import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
@@ -93,17 +93,17 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
     ],
   );
   if (all.length === 0) return [title, textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim')];
-  return [title, ...renderList(state, all, cursorIn(state, all), width, Math.max(1, height - 1), glyphs)];
+  return [title, ...renderList(state, startOfDay(state.wall), all, cursorIn(state, all), width, Math.max(1, height - 1), glyphs)];
 }
 
 /** Keeps the event at `cursor` in the middle of the rows, or further down at the end of the list. */
 const renderList = memoize(
   [],
-  (_, all: readonly EventRow[], cursor: number, width: number, height: number, glyphs: Glyphs): readonly Row[] => {
+  (_, today: number, all: readonly EventRow[], cursor: number, width: number, height: number, glyphs: Glyphs): readonly Row[] => {
     const first = clamp(cursor - (height >> 1), 0, all.length - height);
     const shown = all.slice(first, first + height);
     const blocks = shown.map((event, i) => {
-      const rows = renderEvent(event, { shown, width, wraps: true, hasDetails: true }, glyphs);
+      const rows = renderEvent(event, { shown, width, today, wraps: true, hasDetails: true }, glyphs);
       if (first + i !== cursor) return rows;
       return rows.map((row, y) =>
         highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row, width, glyphs.ellipsis),

@@ -7,6 +7,7 @@ import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
 import type { ClientFaultAction, ClientLinkFaultAction } from '../../../store/fault/client-faults.ts';
 import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
+import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import type { State } from '../../state/state.ts';
 
@@ -152,7 +153,7 @@ function nodeFaultChoices(nodes: readonly NodeId[]): readonly Choice[] {
   return NODE_FAULTS.map(([key, label, type, flag, value]) => {
     const effect = parseNodeFaultFlags(type, new Map([[flag, value]]));
     const action = { type, nodes, effect, forMs: null } as NodeFaultAction;
-    return actionChoice(key, label, formatFaultCommand(action), action);
+    return actionChoice(key, label, formatFaultLabel(action), action);
   });
 }
 

@@ -1,8 +1,10 @@
 /** Draws the forecast of a fault and its observed effects. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatClockTime } from '../../../base/text/wording.ts';
+import { formatAge } from '../../../base/text/duration.ts';
+import { formatPastTime } from '../../../base/text/wording.ts';
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
+import { findStall, listBriefFaults } from '../../../ops/explain/recent-faults.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
@@ -50,15 +52,19 @@ function outcomeRows({ predicted, observed, wrong }: PredictionOutcome, width: n
 
 export function renderEndedFaults(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
   const active = new Set(state.status.faults.map(({ id }) => id));
-  const ended = state.predictions.list.filter(({ fault }) => !active.has(fault.id) && fault.since <= state.wall).toReversed();
+  const ended = [...state.predictions.list.map(({ fault }) => fault), ...listBriefFaults(state.status)]
+    .filter(({ id, since }) => !active.has(id) && since <= state.wall)
+    .sort((a, b) => b.since - a.since);
   if (ended.length === 0 || height < 2) return [];
-  const rows = ended.slice(0, height - 1).map((prediction): Row => {
-    const observed = outcomeOfFault(state, prediction.fault.id)?.observed ?? '';
+  const rows = ended.slice(0, height - 1).map((fault): Row => {
+    const observed = outcomeOfFault(state, fault.id)?.observed ?? '';
     return [
-      dim(` ${formatClockTime(prediction.fault.since, false)} `),
-      span(sanitizeUntrustedText(prediction.fault.label, width)),
+      dim(` ${formatPastTime(fault.since, state.wall, false)} `),
+      span(sanitizeUntrustedText(fault.label, width)),
       span('  '),
-      renderVerdict(state, prediction.fault, glyphs),
+      fault.nodes.some((id) => findStall(state, id) === fault)
+        ? dim(`ends in ${formatAge((fault.until ?? 0) - state.wall)}`)
+        : renderVerdict(state, fault, glyphs),
       dim(observed === '' ? '' : `  ${observed}`),
     ];
   });

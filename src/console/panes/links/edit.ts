@@ -43,10 +43,12 @@ interface LinkEdit extends Link {
 
 export const linkCursor = slot<{ readonly to: NodeId | null; readonly edit: LinkEdit | null }>({ to: null, edit: null });
 
-/** The selected column: the second one until the user moves. */
+/** The selected column: until the user moves, the second one, or the first in the second row. */
 export function columnOf(state: State): NodeId | null {
   const { nodes } = state.status;
-  return (nodes.find(({ id }) => id === linkCursor.get(state).to) ?? nodes[1])?.id ?? null;
+  return (
+    (nodes.find(({ id }) => id === linkCursor.get(state).to) ?? nodes[nodes[1]?.id === state.nodeCursor ? 0 : 1])?.id ?? null
+  );
 }
 
 export function draftOf(state: State): LinkEdit | null {

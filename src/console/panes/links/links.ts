@@ -15,7 +15,7 @@ import { dim, type Row, rowWidth, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
-import { type LinkSummary, linksOf } from '../../state/link-state.ts';
+import { describeLinkState, linksOf, nameLinkState } from '../../state/link-state.ts';
 import type { Binding, List, View } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
 import {
@@ -114,7 +114,7 @@ export const linksView: View = {
 function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const legend = [
     span(` ${glyphs.linkSlow}`, 'warn'),
-    dim(' slow or lossy  '),
+    dim(' has a fault  '),
     span(`cut${glyphs.linkCut}`, 'bad'),
     dim(' drops all  '),
     dim(`${glyphs.linkDown} node down  `),
@@ -164,21 +164,12 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
     ];
   const link = linksOf(state).get(`${from}>${to}`);
   const back = linksOf(state).get(`${to}>${from}`);
-  const words: Readonly<Record<LinkSummary['state'], string>> = {
-    self: '',
-    ok: 'works',
-    impaired: 'is slow or lossy',
-    cut: 'is cut: every message is dropped',
-    down: 'is down, since one of the two nodes is not running',
-    lost: 'has no connection',
-    unknown: 'is unknown',
-  };
   const details = [
-    link?.rttMs == null || (link.state !== 'ok' && link.state !== 'impaired') ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
+    link?.rttMs == null ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
     link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
-    back === undefined ? '' : `the other direction ${words[back.state].split(/[:,]/)[0]}`,
+    back === undefined ? '' : `the other direction ${nameLinkState(back.state)}`,
   ].filter((part) => part !== '');
-  const said = [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(words[link?.state ?? 'unknown'])];
+  const said = [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(describeLinkState(link?.state ?? 'unknown'))];
   const full = [...said, dim(`   ${details.join(', ')}`)];
   return [
     ...(rowWidth(full) <= width ? [full] : [said, [dim(` ${details.join(', ')}`)]]),

@@ -1,6 +1,6 @@
 /** Draws the Log view: the logs with a cursor, the entries around it, and what the selected one waits for. */
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatClockTime } from '../../../base/text/wording.ts';
+import { formatPastTime } from '../../../base/text/wording.ts';
 import {
   doesClusterReportLogEntries,
   type EntryId,
@@ -56,12 +56,13 @@ export function renderLogView(state: State, { width, height }: Area, glyphs: Gly
 }
 
 /** Only a command has its own time. */
-const proposedAt = (row: LogRow | null): string => (row?.kind !== 'command' || row.time === 0 ? '' : formatClockTime(row.time));
+const proposedAt = (row: LogRow | null, { wall }: State): string =>
+  row?.kind !== 'command' || row.time === 0 ? '' : formatPastTime(row.time, wall);
 
 function drawEntry(state: State, entry: EntryId, width: number, glyphs: Glyphs): Rows {
   const row = findLoadedEntry(logsOf(state), entry);
   const content = sanitizeUntrustedText(describeContent(row), width * 2);
-  const proposed = proposedAt(row);
+  const proposed = proposedAt(row, state);
   const title = `ENTRY ${entry.index}${entry.term === 0 ? '' : ` of term ${entry.term}`}`;
   return [
     panelTitle(title, width, glyphs, proposed === '' ? [] : textRow(`proposed ${proposed}`, 'dim')),
@@ -95,7 +96,7 @@ function drawEntries(state: State, selected: EntryId, { width, height }: Area, g
   const columns: Columns<Held> = [
     rightColumn(' INDEX', 100, ({ index }) => String(index)),
     rightColumn('TERM', 90, ({ term }) => textRow(String(term || '-'), termStyle(term))),
-    column('TIME', 40, (entry) => proposedAt(rowOf(entry)), { ...DIM, minWidth: 12 }),
+    column('TIME', 40, (entry) => proposedAt(rowOf(entry), state), { ...DIM, minWidth: 12 }),
     column(' ON', 60, ({ holders }) =>
       names.map(([id, name]) => (holders.includes(id) ? span(` ${name}`) : dim(` ${glyphs.absent.padEnd(name.length)}`))),
     ),

@@ -50,7 +50,8 @@ export function drawDiagram(
   const top = clamp(cursor - Math.floor(room / 3), 0, lines.length - room);
   const rows = lines.slice(top, top + room).map((line, i) => {
     const [lanes, text] = [drawLanes(line, layout), describeLine(line, layout)];
-    const time = left === TIME_CELLS ? formatTraceTime(state, line.time) : '';
+    // Beside a date, the column has no room for seconds, and beside a year none for the time.
+    const time = left === TIME_CELLS ? formatTraceTime(state, line.time).replace(/^(\w{3} \d\d \d\d:?\d\d).*/, '$1') : '';
     const row = [span(top + i === cursor ? glyphs.cursor : ' ', 'key'), dim(`${time} `.padStart(left - 1)), ...lanes, ...text];
     return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: 'row', index: top + i });
   });

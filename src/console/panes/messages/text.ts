@@ -2,7 +2,7 @@
 
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
-import { formatClockTime, formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
+import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../../base/text/wording.ts';
 import type { MessageRow } from '../../../ops/cluster/trace/message-log.ts';
 import { explainOutcome, listMessageFields, rpcNameOf } from '../../../ops/explain/why-message.ts';
 import type { TracedMessage } from '../../../store/replica/trace.ts';
@@ -10,8 +10,8 @@ import { keyFor } from '../../input/keymap.ts';
 import type { State } from '../../state/state.ts';
 import type { TraceLine } from './lines.ts';
 
-export function formatTraceTime({ debug }: Pick<State, 'debug'>, time: number): string {
-  return debug === null ? formatClockTime(Math.floor(time)) : `${time.toFixed(1)} ms`;
+export function formatTraceTime({ debug, wall }: Pick<State, 'debug' | 'wall'>, time: number): string {
+  return debug === null ? formatPastTime(Math.floor(time), wall) : `${time.toFixed(1)} ms`;
 }
 
 function messageOf(line: TraceLine): TracedMessage | null {

@@ -3,15 +3,16 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatDurationMs } from '../../../base/text/duration.ts';
-import { isConnected } from '../../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
 import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
+import { describeLinkState, linksOf, nameLinkState } from '../../state/link-state.ts';
 import { type List, type Overlay, viewArea } from '../../state/pane.ts';
 import { type State, withOverlay } from '../../state/state.ts';
+import { renderNodeFindings } from '../../widgets/findings.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 
 interface OpenNode {
@@ -47,27 +48,40 @@ function renderNodeDetailView(state: State, id: string, width: number, glyphs: G
   const leader = findLeaderNode(state.status);
   const progress = leader?.status?.peers.find((peer) => peer.id === node.id);
   const rows = renderNodeDetails(state, node, width, glyphs);
-  const links = (node.status?.links ?? []).map(
-    (link): Row => [
-      span(` ${link.peer} `, 'bold'),
-      isConnected(state.status, node.id, link.peer) ? span('connected', 'good') : span('not connected', 'warn'),
-      dim(link.rttMs === null ? '' : `  round trip ${formatDurationMs(link.rttMs)}`),
-      span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
-    ],
-  );
+  const links = state.status.nodes.flatMap((peer) => (peer === node ? [] : renderLink(state, node.id, peer.id, glyphs)));
   return [
-    ...rows,
+    ...rows.slice(0, 2),
+    ...renderNodeFindings(state, node.id, width, glyphs),
+    ...rows.slice(2),
     ...(progress === undefined || leader === null
       ? []
       : [
           [],
           ...wrapLabelled(width, [
-            [`on ${leader.id}: match`, String(progress.matchIndex)],
-            ['next', String(progress.nextIndex)],
+            [
+              `leader ${leader.id} knows: matchIndex`,
+              `${progress.matchIndex}${progress.state === 'probe' ? ' (not yet confirmed)' : ''}`,
+            ],
+            ['nextIndex', `${progress.nextIndex}${progress.state === 'snapshot' ? ' (after a snapshot)' : ''}`],
             ['in flight', String(progress.inflight)],
-            ['state', progress.state],
           ]),
         ]),
     ...(links.length === 0 ? [] : [[], panelTitle('LINKS', width, glyphs), ...links]),
   ];
+}
+
+function renderLink(state: State, id: NodeId, peer: NodeId, glyphs: Glyphs): readonly Row[] {
+  const [link, back] = [linksOf(state).get(`${id}>${peer}`), linksOf(state).get(`${peer}>${id}`)];
+  if (link === undefined || back === undefined) return [];
+  const row = [
+    span(` ${id} ${glyphs.arrow} ${peer} `, 'bold'),
+    span(
+      back.state === link.state ? describeLinkState(link.state) : nameLinkState(link.state),
+      link.state === 'ok' ? 'good' : 'warn',
+    ),
+    span(back.state === link.state ? '' : `; the other direction ${nameLinkState(back.state)}`, 'warn'),
+    dim(link.rttMs === null ? '' : `  round trip ${formatDurationMs(link.rttMs)}`),
+    span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
+  ];
+  return [row];
 }

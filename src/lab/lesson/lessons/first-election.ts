@@ -2,9 +2,6 @@ import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, formatBilingualNameList } from '../text.ts';
 import { SILENT_LEADER_LESSON_PART } from './silent-leader.ts';
 
-/** A leader elected sooner was faster than any election timeout, so the closed connection triggered the election. */
-const SOON_MS = 450;
-
 const WAKING: LessonPart = {
   title: bilingual('Starting without a leader', '从没有领导者开始'),
   leader: null,
@@ -156,10 +153,10 @@ const DEATH: LessonPart = {
       choices: [
         {
           id: 'soon',
-          text: bilingual('Within a few tenths of a second', '零点几秒之内'),
+          text: bilingual('Without a timeout: usually within tenths of a second', '不必等待超时：通常在零点几秒之内'),
           because: bilingual(
-            'That is the usual result here, because the followers notice the closed connection. This run took longer, perhaps because of a split vote.',
-            '在这里通常确实如此：连接断开会被当作线索。这一次花的时间更长，例如因为几个候选人撞在了一起。',
+            'That is the usual result here, because the followers notice the closed connection. In this run an election timeout expired first.',
+            '在这里通常确实如此：连接断开会被当作线索。这一次是选举超时先到了。',
           ),
         },
         {
@@ -205,8 +202,16 @@ const DEATH: LessonPart = {
         const led = facts.leaderAfter('kill $first');
         const ms = facts.untilLeader('kill $first');
         if (led === null || ms === null) return null;
+        if (!facts.sawConnectionClose('kill $first'))
+          return {
+            choice: 'timeout',
+            text: bilingual(
+              `${led.node} won term ${led.term} after ${ms} ms. An election timeout expired before a follower acted on the closed connection.`,
+              `${ms} 毫秒之后，${led.node} 成为任期 ${led.term} 的领导者。跟随者还没来得及对连接断开作出反应，选举超时就先到了。`,
+            ),
+          };
         return {
-          choice: ms < SOON_MS ? 'soon' : 'timeout',
+          choice: 'soon',
           text: bilingual(
             `${led.node} won term ${led.term}, ${ms} ms after we killed ${facts.node('first')}. The followers saw the connection close, and each waited a short random time so that they would not all run at once. A closed connection does not prove a crash, so they first asked each other whether the leader was still alive. This is called a pre-vote.`,
             `${facts.node('first')} 消失 ${ms} 毫秒之后，${led.node} 成为任期 ${led.term} 的领导者。其他节点看到连接断开，各自随机等几毫秒，以免同时参选。连接断开只是线索，不是证据，所以它们先互相询问还有没有人能收到领导者的心跳（预投票）。`,

@@ -1,4 +1,4 @@
-import type { LastingFaultAction } from '../../../store/fault/cluster-faults.ts';
+import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
 import { parseFault } from '../../../store/fault/parse-fault.ts';
 import type { ActiveFault, StoredFault } from '../driver.ts';
 
@@ -13,7 +13,7 @@ export function parseStoredFault(fault: StoredFault): ActiveFault {
   return {
     ...fault,
     action,
-    label: cutCommandOf(action) ?? command,
+    label: formatFaultLabel(action, command),
     ...(former && { formerAction: parseFault(kind, former.command, nodes) }),
   };
 }
@@ -26,11 +26,3 @@ export const toStoredFault = ({
   hits: _hits,
   ...stored
 }: ActiveFault): StoredFault => stored;
-
-/** The command `cut` that has the same effect; null if the fault does something else. */
-export function cutCommandOf(action: LastingFaultAction): string | null {
-  if (action.type !== 'link') return null;
-  const { bothWays, delayMs, drop, duplicate, from, only, to } = action;
-  const isCut = drop === 1 && delayMs[1] === 0 && duplicate === 0 && only === undefined;
-  return isCut ? `cut ${from} ${to}${bothWays ? ' --both' : ''}` : null;
-}

@@ -17,8 +17,9 @@ import {
 import { type ActiveFaultRules, isSelective, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
 import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
-import type { ClusterActionResult, NodeProcessState, RepairAction } from '../driver.ts';
+import type { ClusterActionResult, EndedFault, NodeProcessState, RepairAction } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
+import { createBriefFault } from './ended-faults.ts';
 import {
   addFaultToLedger,
   addOrReplaceLinkFault,
@@ -46,14 +47,16 @@ export interface FaultHost {
   /** Runs `work` while no other controller changes the ledger. */
   lock<T>(work: () => Promise<T>): Promise<T>;
   read(): Promise<FaultLedger>;
+  /** Also records the faults that this ledger ends. */
   write(ledger: FaultLedger): Promise<void>;
+  recordEnded(faults: readonly EndedFault[]): Promise<void>;
   now(): number;
   members(): Promise<readonly NodeId[]>;
   state(node: NodeId): Promise<NodeProcessState>;
   /** Resolves with the id of the process, if it has one. */
   control(node: NodeId, verb: 'start' | 'stop' | 'kill' | 'pause' | 'resume'): Promise<number | null>;
-  /** Drops unsynced changes from the disk of a killed node, and describes them. */
-  losePower(node: NodeId, random: RandomSource): Promise<string>;
+  /** Drops unsynced changes from the disk of a killed node. */
+  losePower(node: NodeId, random: RandomSource): Promise<void>;
   /** Flips bits in the log of a killed node, and describes where. */
   corrupt(node: NodeId, random: RandomSource): Promise<string>;
   /** Sends the rules to a running node. Absent if `write` is enough. */
@@ -101,6 +104,7 @@ export class FaultController {
   restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.(nodes);
+      await this.#host.recordEnded([createBriefFault('restart', nodes, this.#host.now())]);
       await this.#host.write(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']));
       const pids = await Promise.all(
         nodes.map(async (node) => {
@@ -192,9 +196,8 @@ export class FaultController {
     await this.#host.write(next.ledger);
     await Promise.all(nodes.map((node) => this.#host.control(node, 'kill')));
     const random = createSeededRandom(seed ?? randomInt(2 ** 32));
-    const words: string[] = [];
-    for (const node of nodes) words.push(`${node} (${await this.#host.losePower(node, random.fork(node))})`);
-    return { text: `power lost on ${words.join(', ')}`, fault: next.id };
+    for (const node of nodes) await this.#host.losePower(node, random.fork(node));
+    return { text: `power lost on ${nodes.join(', ')}`, fault: next.id };
   }
 
   /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
@@ -203,6 +206,7 @@ export class FaultController {
       await this.#host.assertCanStart?.();
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
       if (!this.#host.isLenient) refuseMajority(rotten, voters, action.force);
+      await this.#host.recordEnded([createBriefFault('rot', action.nodes, this.#host.now())]);
       await this.#host.write({
         ...removeNodesFromLedger(ledger, action.nodes, [...DOWN_KINDS, 'pause']),
         rotten,
@@ -216,6 +220,12 @@ export class FaultController {
       }
       return { text: `damaged ${words.join(', ')}`, fault: null };
     });
+  }
+
+  /** Records a stall that the nodes have just begun. It happens even if that fails. */
+  recordStall(nodes: readonly NodeId[], ms: number): Promise<void> {
+    const stall = createBriefFault('stall', nodes, this.#host.now(), ms);
+    return this.#host.lock(() => this.#host.recordEnded([stall])).catch(() => {});
   }
 
   async #pause(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {

@@ -1,4 +1,4 @@
-/** `faults.json`: the active faults of a cluster, from all owners. */
+/** `faults.json`: the active faults of a cluster, from all owners. `ended-faults.json` is a second ledger in the same format. */
 
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,11 +11,13 @@ import {
   type ClientFault,
   isSelective,
   LOST_REPLIES_FOLDER,
+  NO_ACTIVE_FAULT_RULES,
 } from '../../../store/fault/plan.ts';
-import type { ActiveFault, StoredFault } from '../driver.ts';
+import type { ActiveFault, EndedFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
-import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault } from './active-fault.ts';
+import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault, toStoredFault } from './active-fault.ts';
+import { addEndedFaults, findEndedFaults } from './ended-faults.ts';
 
 const LEDGER_BYTES = 1_048_576;
 /** A fault names only its latest hits, since the console reads them with every status. */
@@ -39,8 +41,28 @@ export interface FaultLedger {
 export const EMPTY_LEDGER: FaultLedger = { nextId: 1, rotten: [], faults: [] };
 
 /** Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or torn after a power failure. */
-export async function readLedger(dir: string): Promise<FaultLedger> {
-  const text = await readPrivateFile(clusterFilePaths.faults(dir), LEDGER_BYTES);
+export const readLedger = (dir: string): Promise<FaultLedger> => readLedgerFile(clusterFilePaths.faults(dir));
+
+/** These faults only improve advice, so no command fails because they cannot be read or written. */
+export async function readEndedFaults(dir: string): Promise<readonly EndedFault[]> {
+  const { faults } = await readLedgerFile(clusterFilePaths.endedFaults(dir)).catch(() => EMPTY_LEDGER);
+  return faults.map((fault) => ({ ...toActiveFault(fault), until: fault.until ?? fault.since }));
+}
+
+/** The caller must hold the cluster's lock. */
+export async function recordEndedFaults(dir: string, added: readonly EndedFault[]): Promise<void> {
+  if (added.length === 0) return;
+  const faults = addEndedFaults(await readEndedFaults(dir), added).map((fault) => ({
+    ...toStoredFault(fault),
+    former: undefined,
+    ...NO_ACTIVE_FAULT_RULES,
+  }));
+  const text = `${JSON.stringify({ ...EMPTY_LEDGER, faults })}\n`;
+  await replacePrivateFile(clusterFilePaths.endedFaults(dir), text, { durable: false }).catch(() => {});
+}
+
+async function readLedgerFile(path: string): Promise<FaultLedger> {
+  const text = await readPrivateFile(path, LEDGER_BYTES);
   if (text === null) return EMPTY_LEDGER;
   const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import('../files/file-schemas.ts');
   const whole = parseJsonFileTextOrNull(activeFaultLedgerSchema(), text);
@@ -76,6 +98,8 @@ function withSelectiveRules(fault: LedgerEntry): LedgerEntry {
  * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
  */
 export async function writeLedger(dir: string, ledger: FaultLedger): Promise<void> {
+  // This comes first, and readers read it last, so that they find each fault in at least one of the two files.
+  await recordEndedFaults(dir, findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, Date.now()));
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);
@@ -96,6 +120,7 @@ export async function clearLedger(dir: string): Promise<void> {
   // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules at their next start, and no
   // command could heal them.
   else await rm(clusterFilePaths.plan(dir), { force: true });
+  await rm(clusterFilePaths.endedFaults(dir), { force: true });
   for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER]) await rm(join(dir, name), { force: true, recursive: true });
 }
 

@@ -11,7 +11,7 @@ import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../processes/processes.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
-import { readLedger, writeLedger } from './ledger.ts';
+import { readLedger, recordEndedFaults, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
 import { type NodeAccess, proxiedMemberAccess, storeNodeAccess } from './node-access.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
@@ -22,6 +22,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
     lock: (work) => withClusterFolderLock(dir, work),
     read: () => readLedger(dir),
     write: (ledger) => writeLedger(dir, ledger),
+    recordEnded: (faults) => recordEndedFaults(dir, faults),
     now: () => Date.now(),
     members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
@@ -30,7 +31,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
-    losePower: async (node, random) => `${await simulatePowerLoss(dir, node, random)} changes not synced`,
+    losePower: (node, random) => simulatePowerLoss(dir, node, random),
     corrupt: (node, random) => corruptNodeLog(dir, node, random),
     ...rules,
     // A node would join a running copy of this cluster, since both have the same ports and tokens.

@@ -10,11 +10,10 @@ import { replayDiskOperations } from './operation-replay.ts';
 
 /**
  * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides which other changes
- * survive, torn at sector boundaries. Returns the number of unsynced changes. Rejects with a ClusterError if the node
- * has no log of disk operations.
+ * survive, torn at sector boundaries. Rejects with a ClusterError if the node has no log of disk operations.
  */
-export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<number> {
-  const { disk, unsynced } = replayDiskOperations(decodeDiskOperations(await readDiskOperationLog(dir, id)).records);
+export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<void> {
+  const { disk } = replayDiskOperations(decodeDiskOperations(await readDiskOperationLog(dir, id)).records);
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);
   const draft = `${data}.kept`;
@@ -31,7 +30,6 @@ export async function simulatePowerLoss(dir: string, id: string, random: RandomS
   await rename(data, old);
   await rename(draft, data);
   await removeFolder(old);
-  return unsynced;
 }
 
 export async function readDiskOperationLog(dir: string, id: string): Promise<Buffer> {

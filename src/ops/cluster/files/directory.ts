@@ -37,6 +37,7 @@ export const clusterFilePaths = {
   cluster: (dir: string) => join(dir, 'cluster.json'),
   token: (dir: string, role: AccessTokenRole) => join(dir, `${role}.token`),
   faults: (dir: string) => join(dir, 'faults.json'),
+  endedFaults: (dir: string) => join(dir, 'ended-faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
   /** The guard of an attached console keeps this file open, which must not keep `rm` from removing the cluster. */
   guardLog: (dir: string) => (CAN_MOVE_OPEN_FOLDERS ? join(dir, 'guard.log') : join(tmpdir(), 'raftkv-guard.log')),

@@ -1,7 +1,8 @@
 /** A recording of the cluster status and events, bounded in bytes. Any recorded moment can be restored. */
 
 import { LIMITS } from '../../../base/limits.ts';
-import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../driver.ts';
+import type { ClusterEvent, ClusterStatus, EndedFault, SafetyChecks } from '../driver.ts';
+import { addEndedFaults, findEndedFaults, parseBriefFault } from '../faults/ended-faults.ts';
 import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
 import { ChecksRecorder, decodeRecordedChecks } from './checks-recorder.ts';
 import { FrameEncoder } from './frame-encoder.ts';
@@ -17,6 +18,8 @@ interface StoredFrame {
   readonly key: boolean;
   readonly checks: boolean;
   readonly events: readonly ClusterEvent[];
+  /** They are not in `line`. For a file, they follow from the earlier frames. */
+  readonly endedFaults: readonly EndedFault[];
 }
 
 /** Frames are numbered from the first one ever recorded. */
@@ -73,7 +76,14 @@ export class ClusterRecording {
     if (changes === null && checks === null) return;
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
     const frame: RecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
-    this.#keep({ time: wall, line: JSON.stringify(frame), key, events, checks: checks !== null });
+    this.#keep({
+      time: wall,
+      line: JSON.stringify(frame),
+      key,
+      events,
+      checks: checks !== null,
+      endedFaults: status.endedFaults ?? [],
+    });
   }
 
   /** Adds a line of a file and returns the status at that frame. Throws if it is not a frame that fits the others. */
@@ -81,15 +91,23 @@ export class ClusterRecording {
     const frame = parseRecordingFrame(line);
     const last = this.#frames.at(-1);
     if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
-    const before = frame.key === true || last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
-    const status = applyRecordingFrame(before, frame);
+    const before = last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
+    const status = applyRecordingFrame(frame.key === true ? null : before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
     if (trace !== undefined) {
       for (const record of trace.records) this.#loaded.add(record);
       this.messages = { ...this.#loaded.trace, omitted: trace.omitted };
       return status;
     }
-    this.#keep({ time, line, key, events, checks: checks !== undefined });
+    const ended = [...findEndedFaults(before?.faults ?? [], status.faults, time), ...events.flatMap(parseBriefFault)];
+    this.#keep({
+      time,
+      line,
+      key,
+      events,
+      checks: checks !== undefined,
+      endedFaults: addEndedFaults(last?.endedFaults ?? [], ended),
+    });
     this.#decoded = { frame: this.#first + this.#frames.length - 1, status };
     return status;
   }
@@ -135,7 +153,8 @@ export class ClusterRecording {
       status = applyRecordingFrame(status, parseRecordingFrame(line));
     if (status === null) throw new RangeError('the recording is empty');
     this.#decoded = { frame: this.#first + at, status };
-    return status;
+    const { endedFaults = [] } = this.#frames[at] ?? {};
+    return endedFaults.length === 0 ? status : { ...status, endedFaults };
   }
 
   checksAt(frame: number): SafetyChecks | null {

@@ -8,7 +8,7 @@ import { classifyConnectFailure, isSilentFailure } from '../../../store/net/conn
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, NodeRoute, ObservedNode } from '../driver.ts';
-import { readActiveFaults } from '../faults/ledger.ts';
+import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
 import { isUntried } from '../member-routes.ts';
 import { findNodeExitError, hasNodeStoppedInOrder } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
@@ -217,10 +217,11 @@ export class ClusterWatch {
       readActiveFaults(dir),
       ...statuses.status.nodes.map(async ({ id }) => ({ id, ...(await findNodeProcess(dir, id)) })),
     ]);
+    const ended = await readEndedFaults(dir);
     this.#lookedOnce = true;
     if (!first) this.#reportFaults(statuses.status.faults, active);
     // The cluster status is updated with faults before processes: faults explain why a process has ended.
-    statuses.updateFaults(active);
+    statuses.updateFaults(active, ended);
     for (const { id, state, pid, isStopped = false } of found) {
       const old = statuses.node(id);
       if (old === null) continue;

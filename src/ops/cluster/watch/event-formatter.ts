@@ -25,7 +25,7 @@ const REFUSALS: Readonly<Record<VoteRefusalReason, string>> = {
 
 export class EventFormatter {
   readonly #candidacies = new Map<NodeId, Candidacy>();
-  readonly #leaders = new Set<NodeId>();
+  readonly #leaders = new Map<NodeId, Term>();
   readonly #learners = new Set<NodeId>();
 
   /** Null if another event describes the same better. `voters` is the number of voters, if known. */
@@ -76,16 +76,20 @@ export class EventFormatter {
     voters: number | null,
   ): ClusterEventDescription | null {
     const { role, term, leader, reason } = event;
+    const ledTerm = this.#leaders.get(node);
+    const stepsDown = `steps down ${ledTerm === term ? 'in' : 'as leader of'} term ${ledTerm}${because(reason, node)}`;
     const led = this.#leaders.delete(node);
     const learned = this.#learners.delete(node);
     switch (role) {
       case 'leader':
-        this.#leaders.add(node);
+        this.#leaders.set(node, term);
         return info('role', this.#describeWin(node, time, term, voters));
       case 'follower': {
         // The event that names the new leader follows, and says it all.
         if (leader === null && !led && reason.endsWith(' leads')) return null;
-        if (leader === null && led) return info('role', `steps down in term ${term}${because(reason, node)}`, 'warn');
+        if (leader === null && led) return info('role', stepsDown, 'warn');
+        if (leader === null && reason.endsWith(` in term ${term}`))
+          return info('role', `enters term ${term}${because(reason, node)}`);
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
         const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason, node)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
@@ -96,7 +100,7 @@ export class EventFormatter {
         return leader === null ? null : info('role', `follows ${leader} in term ${term}, as a learner`);
       case 'pre-candidate':
       case 'candidate':
-        return led ? info('role', `steps down in term ${term}${because(reason, node)}`, 'warn') : null;
+        return led ? info('role', stepsDown, 'warn') : null;
       default:
         return info('role', `is now ${role satisfies never} in term ${term}${because(reason, node)}`);
     }
@@ -135,7 +139,11 @@ const TRANSFERS = {
 } as const;
 
 const REPAIR = {
-  begun: info('log', 'has damaged log entries: no vote until a leader has restored them', 'warn'),
+  begun: info(
+    'log',
+    'has damaged log entries: no vote until a leader has restored them; damage starts a new term, which forces an election',
+    'warn',
+  ),
   done: info('log', 'has restored its log, and votes again'),
 } as const;
 

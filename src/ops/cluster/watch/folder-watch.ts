@@ -14,6 +14,7 @@ export class FolderWatch {
     if (!CAN_MOVE_OPEN_FOLDERS) return;
     const folders = [
       { folder: dir, file: clusterFilePaths.faults(dir) },
+      { folder: dir, file: clusterFilePaths.endedFaults(dir) },
       { folder: dir, file: clusterFilePaths.cluster(dir) },
       ...ids.map((id) => ({ folder: clusterFilePaths.node(dir, id), file: clusterFilePaths.process(dir, id) })),
     ];

@@ -1,7 +1,7 @@
 /** Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are called once per turn. */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
 import type { NamedRules } from '../../../store/net/access/key-rights.ts';
-import type { ActiveFault, ClusterStatus, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
+import type { ActiveFault, ClusterStatus, EndedFault, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
 
 export interface ClusterNameAndNodes {
   readonly name: string;
@@ -69,7 +69,12 @@ export class ClusterStatusStore {
     });
   }
 
-  updateFaults(faults: readonly ActiveFault[]): void {
+  updateFaults(faults: readonly ActiveFault[], endedFaults: readonly EndedFault[] = []): void {
+    // That list only grows at its end, or is cleared.
+    if (JSON.stringify(endedFaults.at(-1)) !== JSON.stringify(this.#status.endedFaults?.at(-1))) {
+      this.#status = { ...this.#status, endedFaults };
+      this.#announce();
+    }
     const old = this.#status.faults;
     // Only the lost replies and the nodes of an active fault can change, and `command` contains the nodes.
     const isSame = ({ id, command, lostReplies, hits }: ActiveFault, at: number): boolean =>

@@ -25,7 +25,8 @@ export function describeLeases({ clients, leases = 0 }: ClientList): readonly st
   const missing = leases - clients.reduce((sum, client) => sum + client.leases, 0);
   if (missing === 0) return [total];
   if (missing < 0) return [`${total} A lease counts at each node that has served it.`];
-  return [total, `At least ${formatWithCommas(missing)} ${missing === 1 ? 'is' : 'are'} in no row; the command lease lists all.`];
+  const count = `${formatWithCommas(missing)} ${missing === 1 ? 'belongs' : 'belong'}`;
+  return [`${total} The command lease lists all.`, `At least ${count} to a console's traffic or to another unlisted client.`];
 }
 
 export const CLIENTS_COMMAND = defineCommand({

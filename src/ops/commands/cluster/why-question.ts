@@ -4,9 +4,10 @@ import { UsageError } from '../../../base/usage-error.ts';
 import { isAdvice } from '../../explain/diagnosis/summary.ts';
 import type { ExplanationContext } from '../../explain/explanation-context.ts';
 import { describeFinding, type Finding, isOutage } from '../../explain/finding.ts';
-import { listFindings } from '../../explain/findings.ts';
+import { listLiveFindings } from '../../explain/findings.ts';
 import { explainTerm, suggestTerm } from '../../explain/glossary.ts';
 import { findLessonFaqEntries, type LessonFaqEntry } from '../../explain/lesson-topics.ts';
+import { applyRecentFaults } from '../../explain/recent-faults.ts';
 import { explainLogEntry } from '../../explain/why-entry.ts';
 import { explainLeadership } from '../../explain/why-leader.ts';
 import { explainNodeState } from '../../explain/why-node.ts';
@@ -22,12 +23,13 @@ const RECENT_MS = 60_000;
 
 /** `about` is `leader`, `refused`, a node or a log index; null explains the most serious current problem. */
 export function answerWhyQuestion(
-  context: ExplanationContext,
+  observed: ExplanationContext,
   about: string | null,
   scope: Pick<CommandContext, 'marked' | 'cursor'>,
   target: AdviceTarget | null = null,
 ): readonly string[] {
-  const findings = listFindings({ ...context, now: context.wall });
+  const context = { ...observed, status: applyRecentFaults(observed.status, observed.wall) };
+  const findings = listLiveFindings({ ...context, now: context.wall });
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
   const linesFor = (isWanted: (finding: Finding) => boolean): readonly string[] =>
     findingLines(problems.filter(isWanted), target);

@@ -8,29 +8,34 @@ import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
-import { faultsBlockingLink, isServing } from '../connectivity.ts';
+import { isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
+import { findFailedOperation, isOnLink, isReconnecting } from '../recent-faults.ts';
 import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
 import { addressOf, describeCheck, isLocal, onMachines, onPlatform, startNodes } from './remedies.ts';
-import { isConnected, isReporting, observeConnectivity, reportOn } from './reports.ts';
+import { isConnected, isLoading, isReporting, observeConnectivity, reportOn } from './reports.ts';
+import type { DiagnosisContext } from './upkeep.ts';
 
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
 const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
 
 /** `explained`: nodes whose connections fail for a cause that has its own finding. */
-export function findUnreachableNodes(cluster: ClusterStatus, explained: readonly string[]): readonly Finding[] {
+export function findUnreachableNodes(
+  { status: cluster, wall }: DiagnosisContext,
+  explained: readonly string[],
+): readonly Finding[] {
   if (cluster.nodes.every(({ isStopped }) => isStopped === true)) return [];
   const nodes = cluster.nodes.filter(({ id }) => !explained.includes(id));
-  return [...nodes.flatMap((node) => diagnoseNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes)];
+  return [...nodes.flatMap((node) => diagnoseNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes, wall)];
 }
 
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
-  const { id, exitReason, silence, state, status, unknown } = node;
+  const { id, exitReason, silence, state, unknown } = node;
   if (isReporting(node)) return findBypassedPath(cluster, node);
   const evidence = [
     ...describeFailedStart(cluster, id),
@@ -44,14 +49,16 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     const text = `${id} cannot be asked from here, but its peers hear it: ${describeFailedRoute(node, silence)}.`;
     return { ...finding, kind: 'unknown', text, remedy };
   }
-  if (state === 'up')
-    return status === null ? { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] } : null;
+  if (isLoading(node)) return { ...finding, kind: 'node-down', severity: 'info', text: `${id} is starting.`, remedy: [] };
   const down = { ...finding, kind: 'node-down', evidence: [...evidence, ...describeMissingEntries(cluster, node)] } as const;
   if (state === 'paused') {
     const inspect = onMachines(cluster, [id], `check the process and the disk of ${id}`);
     if (silence !== undefined) return { ...down, text: `${id} does not answer: ${silence}.`, remedy: [inspect] };
     return { ...down, text: `${id} is paused.`, nodeState: 'paused', remedy: [runCommand('resume', id)] };
   }
+  const failed = findFailedOperation(cluster, node);
+  if (failed !== null)
+    return { ...down, text: `${id} is down after a failed ${failed}.`, nodeState: `down after a failed ${failed}`, remedy: [] };
   const cause = exitReason ?? silence;
   const hasFailedStart = describeFailedStart(cluster, id).length > 0;
   const repairs =
@@ -148,9 +155,8 @@ function describeMissingEntries(cluster: ClusterStatus, node: ObservedNode): rea
   return matchIndex === 0 || lag <= 0 ? [] : [`It lacks ${formatCountWithNoun(lag, 'entry', 'entries')}.`];
 }
 
-function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNode[]): readonly Finding[] {
-  // A node without a status is starting, unless it is known why it gives none.
-  const nodes = candidates.filter((node) => isServing(node) && (node.status !== null || node.silence !== undefined));
+function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNode[], wall: number): readonly Finding[] {
+  const nodes = candidates.filter((node) => isServing(node) && !isLoading(node));
   const all = idsOf(nodes);
   const { leader } = cluster;
   const cuts = new Set(observeConnectivity(cluster).cuts);
@@ -158,7 +164,29 @@ function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNo
   for (const { id, status } of nodes.filter(isReporting))
     if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate')) cuts.add(`${leader}>${id}`);
   const pairs = all.flatMap((from) => all.filter((to) => cuts.has(`${from}>${to}`)).map((to) => [from, to] as const));
-  return blameNodes(pairs, all, [leader]).map((blamed): Finding => {
+  const passing = pairs.filter(([from, to]) => isReconnecting({ status: cluster, wall }, from, to));
+  return [
+    ...describeBrokenLinks(
+      cluster,
+      nodes,
+      pairs.filter((pair) => !passing.includes(pair)),
+    ),
+    ...describeBrokenLinks(cluster, nodes, passing).map((finding) => ({
+      ...finding,
+      text: `${are(finding.nodes)} reconnecting.`,
+      remedy: [],
+      isPassing: true,
+    })),
+  ];
+}
+
+function describeBrokenLinks(
+  cluster: ClusterStatus,
+  nodes: readonly ObservedNode[],
+  pairs: readonly (readonly [NodeId, NodeId])[],
+): readonly Finding[] {
+  const { leader } = cluster;
+  return blameNodes(pairs, idsOf(nodes), [leader]).map((blamed): Finding => {
     const ends = [...blamed.nodes, ...blamed.peers];
     const broken = pairs.filter((pair) => pair.some((id) => blamed.nodes.includes(id)) && pair.every((id) => ends.includes(id)));
     const isBetween = (a: ObservedNode, b: ObservedNode): boolean =>
@@ -185,6 +213,8 @@ function checkLinks(
   { nodes, peers }: Blamed,
   broken: readonly (readonly [NodeId, NodeId])[],
 ): readonly RemedyStep[] {
+  // On one machine, a node that campaigns while all its pings arrive is no reason to suspect a network.
+  if (isLocal(cluster) && broken.every((pair) => !observeConnectivity(cluster).cuts.has(pair.join('>')))) return [];
   const failures = broken.flatMap(([from, to]) => {
     const failure = cluster.nodes.filter(({ id }) => id === from).map((node) => reportOn(node, to)?.failure)[0];
     return failure === undefined || isSilentFailure(failure) ? [] : [{ from, to, failure }];
@@ -220,11 +250,6 @@ function findFailingDialer(
   const failsAlone = (peer: NodeId): boolean =>
     !isConnected(cluster, dialer, peer) && peers.some((other) => other !== peer && isConnected(cluster, other, peer));
   return peers.length > 0 && peers.every(failsAlone) ? dialer : null;
-}
-
-function isOnLink(cluster: ClusterStatus, fault: ClusterStatus['faults'][number], from: NodeId, to: NodeId): boolean {
-  if (fault.kind === 'link') return fault.nodes.includes(from) && fault.nodes.includes(to);
-  return faultsBlockingLink(cluster, from, to).includes(fault);
 }
 
 function describeCut({ nodes, peers }: Blamed, broken: readonly (readonly [string, string])[]): string {

@@ -12,6 +12,17 @@ export type ReportingNode = ObservedNode & { readonly status: MemberStatus };
 export const isReporting = (node: ObservedNode): node is ReportingNode =>
   node.state === 'up' && node.status !== null && node.silence === undefined && node.unknown === undefined;
 
+/** The time that a node and its peers get to connect after its start. */
+const CONNECT_MS = 5_000;
+
+/** The first part of a start: the process runs, but has not answered yet. */
+export const isLoading = ({ silence, state, status, unknown }: ObservedNode): boolean =>
+  state === 'up' && status === null && silence === undefined && unknown === undefined;
+
+/** Whether the node loads its data, or may still be connecting to its peers. An uptime of 0 is unknown. */
+export const isStarting = (node: ObservedNode): boolean =>
+  isLoading(node) || (isReporting(node) && node.status.uptimeMs > 0 && node.status.uptimeMs < CONNECT_MS);
+
 /** This program keeps to the new cluster, so it knows such a node only from its handshake. */
 export const isInOldCluster = ({ silence }: ObservedNode): boolean => isReplacedFailure(silence);
 

@@ -72,13 +72,13 @@ function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk, space } 
   const voters = listVoters(cluster);
   const withRoom = cluster.nodes.filter((node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined);
   const isNeeded = cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
-  const text =
-    id === cluster.leader || isNeeded
-      ? `Writes are refused: the disk of ${id} ${isFull} (${fullDisk.dir}).`
-      : `The disk of ${id} ${isFull} (${fullDisk.dir}): it cannot store new writes.`;
+  const refusesWrites = id === cluster.leader || isNeeded;
+  const text = refusesWrites
+    ? `Writes are refused: the disk of ${id} ${isFull} (${fullDisk.dir}).`
+    : `The disk of ${id} ${isFull} (${fullDisk.dir}): it cannot store new writes.`;
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
-  const evidence =
-    cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is free space.' : 'Reads and deletes continue.'];
+  const continues = refusesWrites ? 'Reads and deletes continue.' : 'Writes continue on the other nodes.';
+  const evidence = cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is free space.' : continues];
   const remedy = [
     onMachines(
       cluster,

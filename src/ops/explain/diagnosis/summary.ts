@@ -51,7 +51,8 @@ export function summarizeHealth(
   if (cluster.nodes.length === 0) return { severity: 'warn', texts: ['No node is known yet.'] };
   const [first, second] = findings.filter((finding) => !isAdvice(finding));
   if (first?.severity === 'error') {
-    if (formatRemedy === undefined) return { severity: 'error', texts: [describeFinding(first), first.text] };
+    if (formatRemedy === undefined || first.remedy.length === 0)
+      return { severity: 'error', texts: [describeFinding(first), first.text] };
     const next = describeNextStep(first, formatRemedy);
     return {
       severity: 'error',

@@ -1,10 +1,12 @@
 /** Finds what needs attention although the cluster serves: load, elections, certificates, clocks, members and versions. */
 
+import type { NodeId } from '../../../base/brand.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterAudit } from '../../cluster/driver.ts';
 import { type ExplanationContext, formatFaultList, isRaftEventOfType } from '../explanation-context.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
+import { explainsElection } from '../recent-faults.ts';
 import { formatFailures } from './margin.ts';
 import { describeScheduling } from './member-report.ts';
 import { isLocal, onMachines, RELOAD_NOTE, renewCertificates } from './remedies.ts';
@@ -23,7 +25,6 @@ const BUSY_SHARE = 0.7;
 /** The work of a start would dominate a shorter measurement. */
 const WARM_UP_MS = 15_000;
 const FLAP_WINDOW_MS = 600_000;
-const PROVOKED_MS = 10_000;
 const TRANSFER_MS = 2_000;
 const FLAPPING_LEADERS = 3;
 const DAY_MS = 86_400_000;
@@ -81,15 +82,16 @@ function findFlappingLeader({ status, events, wall }: DiagnosisContext): readonl
   const transfers = events.filter((event) => isRaftEventOfType(event, 'transfer'));
   const wasTransferred = (to: string, at: number): boolean =>
     transfers.some(({ raft, time }) => raft.to === to && Math.abs(at - time) < TRANSFER_MS);
-  const faults = events.filter(({ fault, kind }) => fault !== null && kind !== 'note');
-  const wasProvoked = (at: number): boolean => faults.some(({ time }) => at - time > -1_000 && at - time < PROVOKED_MS);
   const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
   // The first election may take several terms. On etcd, only a change of the leader is a Raft event.
   const ledTerms = roles.flatMap(({ raft }) => (raft.leader === null ? [] : raft.term));
   const firstTerm = status.polling === undefined ? Math.min(...ledTerms) : 1;
+  const leaderOf = (term: number): NodeId | null =>
+    roles.find(({ raft }) => raft.term === term && raft.leader !== null)?.raft.leader ?? null;
   const wins = roles
     .filter(({ raft, time }) => raft.role === 'leader' && wall - time < FLAP_WINDOW_MS)
-    .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time) && !wasProvoked(time));
+    .filter(({ node, raft, time }) => raft.term > firstTerm && !wasTransferred(node, time))
+    .filter(({ node, raft, time }) => !explainsElection(status, time, node, leaderOf(raft.term - 1)));
   if (wins.length < FLAPPING_LEADERS) return [];
   const nodes = [...new Set(wins.map(({ node }) => node))];
   // A node that restarts forgets the elections that it has won.

@@ -30,7 +30,7 @@ it('lists the clients, and the menu injects a fault into the one under the curso
 });
 
 it.each([
-  [LIST.clients, 'At least 242 are in no row; the command lease lists all.'],
+  [LIST.clients, "At least 242 belong to a console's traffic or to another unlisted client."],
   [[], 'The cluster has 244 leases.'],
   [LIST.clients.map((client) => ({ ...client, leases: 244 })), 'The cluster has 244 leases. A lease counts at each node'],
 ])('shows the leases of the cluster beside those of the rows, as the command does (%#)', async (clients, note) => {

@@ -17,7 +17,7 @@ it.each<[string, Partial<FaultHost>]>([
     now: () => 0,
     members: async () => NODES,
     state: async () => 'up',
-    ...{ write: unused, control: unused, losePower: unused, corrupt: unused, push: unused },
+    ...{ write: unused, recordEnded: unused, control: unused, losePower: unused, corrupt: unused, push: unused },
     ...abilities,
   };
   const action = { type: 'lose-reply', client: null, nodes: NODES.slice(0, 1), share: 1, count: 1, nth: 2, forMs: null } as const;

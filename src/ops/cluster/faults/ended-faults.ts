@@ -1,0 +1,44 @@
+/** Keeps the list of ended faults, for the folder of a cluster, for simulated nodes and for recordings. */
+
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
+import type { ActiveFault, ClusterEvent, EndedFault } from '../driver.ts';
+import { MAX_ACTIVE_FAULTS, parseStoredFault } from './active-fault.ts';
+
+/** No command can heal a brief fault, so it does not use up a number. */
+const NO_ID = Number.MAX_SAFE_INTEGER;
+
+/** A stall has the effects of a pause. Bit rot and a restart have those of a kill that is healed at once. */
+export function createBriefFault(
+  verb: 'stall' | 'rot' | 'restart',
+  nodes: readonly NodeId[],
+  since: number,
+  stallMs = 0,
+): EndedFault {
+  const command = `${verb} ${nodes.join(',')}${verb === 'stall' ? ` ${formatDuration(stallMs)}` : ''}`;
+  const [kind, until] = [verb === 'stall' ? 'pause' : 'kill', since + stallMs] as const;
+  return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until };
+}
+
+/** The faults that end at the time `until`, when the active ones change. A fault can end for only some of its nodes. */
+export function findEndedFaults(
+  before: readonly ActiveFault[],
+  after: readonly Pick<ActiveFault, 'id' | 'nodes'>[],
+  until: number,
+): readonly EndedFault[] {
+  return before.flatMap((fault) => {
+    const left = after.find(({ id }) => id === fault.id)?.nodes ?? [];
+    const nodes = fault.nodes.filter((id) => !left.includes(id));
+    return nodes.length === 0 ? [] : { ...fault, nodes, until };
+  });
+}
+
+export const addEndedFaults = (ended: readonly EndedFault[], added: readonly EndedFault[]): readonly EndedFault[] =>
+  added.length === 0 ? ended : [...ended, ...added].slice(-MAX_ACTIVE_FAULTS);
+
+/** A recording has a stall or bit rot only as an event. */
+export function parseBriefFault({ kind, text, time }: ClusterEvent): readonly EndedFault[] {
+  const [, verb, names = '', length = '0'] = /^(stall|rot) (\S+)(?: (\d{1,6}(?:ms|s|m)))?$/.exec(text) ?? [];
+  if (kind !== 'fault' || (verb !== 'stall' && verb !== 'rot')) return [];
+  return [createBriefFault(verb, names.split(',').map(asNodeId), time, parseDuration(length, Number.POSITIVE_INFINITY))];
+}

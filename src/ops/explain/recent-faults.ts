@@ -1,0 +1,173 @@
+/**
+ * Decides which injected faults explain a symptom. A fault explains only what it can cause, and only on its own nodes. After its
+ * end, it does so for as long as the nodes may still report that symptom. This changes the advice of a finding, never its severity.
+ */
+
+import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
+import { isClientFaultAction } from '../../store/fault/client-faults.ts';
+import { listLinksCutByFault } from '../../store/fault/cluster-faults.ts';
+import { MAX_SILENT_MS } from '../../store/replica/status.ts';
+import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
+import { listVoters } from './connectivity.ts';
+import { isLocal } from './diagnosis/remedies.ts';
+import { isStarting } from './diagnosis/reports.ts';
+import { type ExplanationContext, findObservedNode } from './explanation-context.ts';
+import { type Finding, type FindingKind, runCommand } from './finding.ts';
+
+type Moment = Pick<ExplanationContext, 'status' | 'wall'>;
+type Effect = 'down' | 'pause' | 'link' | 'slow' | 'hang' | 'full' | 'fail' | 'rate' | 'jump';
+
+/** Statuses and pings are up to a second old, and more on a busy machine. */
+const REPORT_MS = MAX_SILENT_MS;
+/** The time from a command until the new process exists, and until it answers. */
+const SPAWN_MS = 5_000;
+const START_MS = 15_000;
+/** Without a last status, a process that has yet to start looks like one that has ended again. */
+const QUICK_SPAWN_MS = 500;
+const CATCH_UP_MS = 15_000;
+/** A node measures its stalls over half a minute. */
+const STALLS_MS = 60_000;
+/** A node reports on its last 1,024 syncs and on its restarts, which it is slow to forget. */
+const HISTORY_MS = 600_000;
+const ELECTION_MS = 10_000;
+
+/** The effects that can cause each kind of finding, and how long it may outlast them. */
+const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> = {
+  'node-down': { down: SPAWN_MS, fail: SPAWN_MS, full: SPAWN_MS, pause: 0 },
+  unknown: { down: START_MS, fail: START_MS, pause: REPORT_MS },
+  restarts: { fail: STALLS_MS, full: STALLS_MS },
+  'disk-full': { full: REPORT_MS },
+  'disk-stalled': { hang: REPORT_MS, slow: REPORT_MS, full: REPORT_MS, pause: REPORT_MS },
+  'slow-disk': { slow: HISTORY_MS, hang: HISTORY_MS, pause: STALLS_MS, rate: STALLS_MS },
+  'busy-node': { pause: STALLS_MS },
+  clock: { jump: REPORT_MS, rate: REPORT_MS },
+  snapshot: { slow: REPORT_MS, hang: REPORT_MS, full: STALLS_MS, fail: STALLS_MS },
+  stuck: { link: CATCH_UP_MS, slow: CATCH_UP_MS, hang: CATCH_UP_MS, full: CATCH_UP_MS, pause: CATCH_UP_MS, down: CATCH_UP_MS },
+  // Its own advice, not to stop another node, is right as soon as the fault has ended.
+  lag: { link: 0, slow: 0, hang: 0, full: 0 },
+};
+
+function effectsOf({ action }: ActiveFault): readonly Effect[] {
+  if (action.type === 'disk') {
+    const { fail, full, hang, slowMs } = action.effect;
+    return ([slowMs[1] > 0 && 'slow', hang && 'hang', full && 'full', fail !== null && 'fail'] as const).filter(
+      (each) => each !== false,
+    );
+  }
+  if (action.type === 'clock') return [action.effect.rate === 1 ? 'jump' : 'rate'];
+  if (action.type === 'kill' || action.type === 'power-loss') return ['down'];
+  if (action.type === 'pause') return ['pause'];
+  return isClientFaultAction(action) ? [] : ['link'];
+}
+
+/** Stalls and bit rot, which are never among the active faults. */
+export const listBriefFaults = ({ endedFaults = [] }: ClusterStatus): readonly EndedFault[] =>
+  endedFaults.filter(({ command }) => /^(stall|rot) /.test(command));
+
+export const findStall = ({ status, wall }: Moment, id: NodeId): EndedFault | undefined =>
+  listBriefFaults(status).findLast(({ nodes, since, until }) => nodes.includes(id) && since <= wall && wall < until);
+
+/** Negative if the fault cannot cause the finding. */
+function lingersMs(fault: ActiveFault, { kind, nodes }: Pick<Finding, 'kind' | 'nodes'>): number {
+  if (!fault.nodes.some((id) => nodes.includes(id))) return -1;
+  return Math.max(-1, ...effectsOf(fault).map((effect) => CAUSED_BY[kind]?.[effect] ?? -1));
+}
+
+const stillCounts = ({ since, until }: EndedFault, wall: number, ms: number): boolean =>
+  ms >= 0 && since <= wall && wall < until + ms;
+
+const findEndedCause = ({ status, wall }: Moment, finding: Pick<Finding, 'kind' | 'nodes'>): EndedFault | undefined =>
+  status.endedFaults?.findLast((fault) => stillCounts(fault, wall, lingersMs(fault, finding)));
+
+export const listActiveCauses = ({ faults }: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
+  faults.filter((fault) => lingersMs(fault, finding) >= 0);
+
+export function attributeToFaults(finding: Finding, moment: Moment): Finding {
+  const faults = finding.faults ?? listActiveCauses(moment.status, finding);
+  if (faults.length > 0) return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
+  const ended = findEndedCause(moment, finding);
+  if (ended === undefined) return finding;
+  const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
+  const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
+  const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
+  if (finding.kind !== 'node-down' || node === undefined) return excused;
+  if (ended.kind === 'pause') return node.state === 'paused' ? excused : finding;
+  return awaitsStart(node, ended, moment.wall)
+    ? { ...finding, text: `${node.id} is about to start.`, remedy: [], isPassing: true }
+    : finding;
+}
+
+/** Whether the last known process is the one that the fault has ended. If a later one is down, that is new trouble. */
+function awaitsStart({ exitReason, state, status }: ObservedNode, { kind, until }: EndedFault, wall: number): boolean {
+  if (state !== 'down' || (exitReason !== undefined && kind !== 'disk')) return false;
+  return status === null ? wall - until < QUICK_SPAWN_MS : (status.wallTime ?? 0) - status.uptimeMs < until;
+}
+
+/** The operation that a fault has made fail, if the node has stopped because of that. */
+export function findFailedOperation({ faults }: ClusterStatus, { exitReason, id }: ObservedNode): string | null {
+  if (!exitReason?.includes('EIO')) return null;
+  return (
+    faults.flatMap(({ action, nodes }) => (action.type === 'disk' && nodes.includes(id) ? (action.effect.fail ?? []) : []))[0] ??
+    null
+  );
+}
+
+export function isOnLink({ nodes }: ClusterStatus, fault: ActiveFault, from: NodeId, to: NodeId): boolean {
+  if (fault.kind === 'link') return fault.nodes.includes(from) && fault.nodes.includes(to);
+  return listLinksCutByFault(
+    fault.action,
+    nodes.map(({ id }) => id),
+  ).includes(`${from}>${to}`);
+}
+
+/** After a start or a heal, nodes report a broken link until their next pings arrive. That is no evidence about the network. */
+export function isReconnecting({ status, wall }: Moment, from: NodeId, to: NodeId): boolean {
+  if (status.faults.some((fault) => isOnLink(status, fault, from, to))) return false;
+  const ends = [from, to].flatMap((id) => findObservedNode(status, id) ?? []);
+  if (isLocal(status) && ends.some(isStarting)) return true;
+  return (status.endedFaults ?? []).some((fault) => {
+    const [effect] = effectsOf(fault);
+    if (effect === 'link') return stillCounts(fault, wall, REPORT_MS) && isOnLink(status, fault, from, to);
+    const isOnEnd = ends.some(({ id }) => fault.nodes.includes(id));
+    return (
+      isOnEnd && (effect === 'down' || effect === 'pause') && stillCounts(fault, wall, effect === 'down' ? START_MS : REPORT_MS)
+    );
+  });
+}
+
+/** Whether faults that began or ended just before `at` explain an election. `former` is the leader before it, if that is known. */
+export function explainsElection(status: ClusterStatus, at: number, winner: NodeId, former: NodeId | null): boolean {
+  const isNear = (time: number | null): boolean => time !== null && at - time > -1_000 && at - time < ELECTION_MS;
+  const faults = [...status.faults, ...(status.endedFaults ?? [])].filter(
+    (fault) => effectsOf(fault).length > 0 && fault.since < at + 1_000 && at < (fault.until ?? at) + ELECTION_MS,
+  );
+  const voters = listVoters(status);
+  const spared = voters.filter((id) => faults.every(({ nodes }) => !nodes.includes(id)));
+  const canDepose = ({ command, nodes }: ActiveFault): boolean =>
+    former === null ||
+    nodes.includes(former) ||
+    nodes.includes(winner) ||
+    command.startsWith('rot ') ||
+    spared.length < majority(voters.length);
+  return faults.some((fault) => (isNear(fault.since) || isNear(fault.until)) && canDepose(fault));
+}
+
+/** Adds what no process shows: a stalled node is paused, and one that was just started and does not answer is still loading. */
+export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterStatus {
+  const nodes = status.nodes.map((node): ObservedNode => {
+    if (node.state !== 'up') return node;
+    if (findStall({ status, wall }, node.id)) return { ...node, state: 'paused', silence: undefined, unknown: undefined };
+    const isSlowStart =
+      node.status === null &&
+      node.silence !== undefined &&
+      findEndedCause({ status, wall }, { kind: 'unknown', nodes: [node.id] });
+    return isSlowStart ? { ...node, silence: undefined, unknown: undefined } : node;
+  });
+  if (nodes.every((node, i) => node === status.nodes[i])) return status;
+  return {
+    ...status,
+    nodes,
+    leader: nodes.some(({ id, state }) => id === status.leader && state === 'up') ? status.leader : null,
+  };
+}

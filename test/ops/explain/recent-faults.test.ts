@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest';
+import { asMillis } from '../../../src/base/brand.ts';
+import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { listLiveFindings } from '../../../src/ops/explain/findings.ts';
+import type { MemberStatus } from '../../../src/store/replica/status.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
+import { examine } from '../../support/findings.ts';
+
+const HEALTHY = { ...fakeClusterStatus(5), dir: '/demo' };
+
+const faultOf = (command: string): ActiveFault =>
+  fakeFault(1, command, { kind: command.split(' ')[0] as ActiveFault['kind'], since: 0 });
+
+const ended = (status: ClusterStatus, command: string, ageMs: number): ClusterStatus => ({
+  ...status,
+  endedFaults: [{ ...faultOf(command), until: FAKE_NOW - ageMs }],
+});
+
+const reporting = (changes: Partial<MemberStatus>): ClusterStatus => withNode(HEALTHY, 'n2', {}, changes);
+
+function withSilence(status: ClusterStatus, id: string, from: string): ClusterStatus {
+  const { links = [] } = status.nodes.find((node) => node.id === id)?.status ?? {};
+  return withNode(status, id, {}, { links: links.map((link) => (link.peer === from ? { ...link, silentMs: 4_000 } : link)) });
+}
+
+describe.each([
+  ['busy-node', 'pause n2', 50_000, reporting({ loopDelay: { p99Ms: 900, maxMs: 900 } })],
+  ['slow-disk', 'disk n2 --slow 80ms', 500_000, reporting({ sync: { p50Ms: 1, p99Ms: 155, maxMs: 160, count: 900 } })],
+  ['disk-full', 'disk n2 --full', 2_000, reporting({ fullDisk: { dir: '/data' } })],
+  ['cut-off', 'isolate n2', 2_000, withSilence(HEALTHY, 'n2', 'n1')],
+  ['cut-off', 'kill n2', 10_000, withSilence(HEALTHY, 'n2', 'n1')],
+  ['unknown', 'kill n2', 10_000, withNode(HEALTHY, 'n2', { silence: 'it does not answer' }, null)],
+  ['node-down', 'kill n2', 3_000, withNode(HEALTHY, 'n2', { state: 'down' }, {})],
+])('the finding %s after %s', (kind, command, ageMs, status) => {
+  const real = examine(status);
+
+  it('loses its advice, and keeps its severity', () => {
+    expect(real).toMatchObject([{ kind, fix: expect.stringMatching(/./) }]);
+    expect(examine(ended(status, command, ageMs))).toMatchObject([{ kind, severity: real[0]?.severity, fix: '' }]);
+  });
+
+  it('is not excused later, by that fault on another node, or by another fault', () => {
+    expect(examine(ended(status, command, 2 * ageMs))).toEqual(real);
+    expect(examine(ended(status, command.replace('n2', 'n3'), 0))).toEqual(real);
+    expect(examine(ended(status, 'clock n2 --jump 1h', 0))).toEqual(real);
+  });
+});
+
+it('reports a broken link of the same node beside one that has just been healed', () => {
+  const status = ended(withSilence(withSilence(HEALTHY, 'n2', 'n1'), 'n2', 'n3'), 'link n1 n2 --drop 1', 100);
+  expect(listLiveFindings({ status, events: [], wall: FAKE_NOW, now: 0 })).toMatchObject([
+    { severity: 'warn', text: 'n2 gets no messages from n3.', remedy: [{ type: 'manual' }] },
+    { severity: 'info', remedy: [] },
+  ]);
+});
+
+it('reports a node that ends again after its restart', () => {
+  for (const last of [null, { wallTime: FAKE_NOW, uptimeMs: asMillis(500) }])
+    expect(examine(ended(withNode(HEALTHY, 'n2', { state: 'down' }, last), 'kill n2', 1_000))).toMatchObject([
+      { fix: 'restart n2' },
+    ]);
+});
+
+it('does not blame an injected slow disk for a full disk or a node that is down', () => {
+  for (const status of [reporting({ fullDisk: { dir: '/data' } }), withNode(HEALTHY, 'n2', { state: 'down' }, null)])
+    expect(examine({ ...status, faults: [faultOf('disk n2 --slow 80ms')] })[0]).toEqual(examine(status)[0]);
+});
+
+it('names all cuts of a ring in one problem', () => {
+  const status = { ...HEALTHY, faults: [faultOf('partition n1,n2 / n2,n3 / n3,n4 / n4,n5 / n5,n1')] };
+  const [cuts, ...others] = listLiveFindings({ status, events: [], wall: FAKE_NOW, now: 0 });
+  expect(new Set(cuts?.text.match(/n\d/g)).size).toBe(5);
+  expect(others).toMatchObject([{ kind: 'faults' }]);
+});
