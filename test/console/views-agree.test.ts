@@ -1,0 +1,156 @@
+/** Plays the fault menu on simulated nodes. Whatever the console says must be true, in every view. */
+
+import { expect, it } from 'vitest';
+import type { NodeId } from '../../src/base/brand.ts';
+import { createSeededRandom } from '../../src/base/random.ts';
+import { classifyStatusChange } from '../../src/console/frame/status-change.ts';
+import { buildFaultMenu, type FaultMenuItem } from '../../src/console/panes/fault-menu/items.ts';
+import { listOutages } from '../../src/console/state/phases.ts';
+import { findFalseEvents } from '../support/frame-rules.ts';
+import { FRAME_MS, LocalConsole } from '../support/local-console.ts';
+import { RUNS_FULL_SEARCHES, RUNS_LONG_SEARCHES, searchSize } from '../support/search-size.ts';
+import { checkAdvice, checkOverview, checkSettledViews, readView, readWhy } from '../support/view-rules.ts';
+
+/** An election is over after the first time. A start, a stall and the findings about a disk take the second. */
+const [SETTLE_MS, SLOW_SETTLE_MS] = [searchSize(4_400, 1_200), searchSize(5_400, 4_000)];
+const TIMEOUT_MS = 120_000;
+
+class Play {
+  readonly cluster: LocalConsole;
+  readonly claims = new Set<string>();
+
+  constructor(cluster: LocalConsole) {
+    this.cluster = cluster;
+    let before = cluster.session.state.status;
+    cluster.onFrame = () => {
+      const { status } = cluster.session.state;
+      this.note(checkAdvice(cluster));
+      if (RUNS_FULL_SEARCHES || classifyStatusChange(before, status) === 'state') this.note(checkOverview(cluster));
+      before = status;
+    };
+  }
+
+  note(claims: Iterable<string>): void {
+    for (const claim of claims) this.claims.add(claim);
+  }
+
+  find(role: string): NodeId {
+    return this.cluster.status.nodes.find(({ status }) => status?.role === role)?.id ?? expect.fail(`There is no ${role}.`);
+  }
+
+  /** The hidden items change the members, and are not faults. */
+  menu(node: NodeId): readonly FaultMenuItem[] {
+    return buildFaultMenu(this.cluster.session.state, [node]).filter(({ isHidden }) => !isHidden);
+  }
+
+  async run(line: string): Promise<void> {
+    const { cluster } = this;
+    await cluster.type(line);
+    const isSlow = cluster.starts.size > 0 || /^stall|--(slow|hang|full)/.test(line);
+    await cluster.pass(isSlow ? SLOW_SETTLE_MS : SETTLE_MS);
+    this.note([...checkOverview(cluster), ...checkSettledViews(cluster)]);
+  }
+
+  async finish(): Promise<void> {
+    if (RUNS_LONG_SEARCHES) await this.cluster.pass(55_000, 5_000);
+    this.note(findFalseEvents(this.cluster.events));
+    if (this.claims.size > 0) expect.fail([...this.claims].join('; '));
+  }
+}
+
+const open = async (seed = 1): Promise<Play> => new Play(await LocalConsole.open(seed));
+
+/** Holds what the console has said of one item against what then happened. */
+function* checkAccount(
+  { commits, events, session: { state } }: LocalConsole,
+  item: FaultMenuItem,
+  since: number,
+): Generator<string> {
+  const hasElection = events.some(({ raft, time }) => time > since && raft?.type === 'role' && raft.role === 'leader');
+  if (hasElection && !/election|new leader|becomes leader/.test(item.preview))
+    yield 'the preview names no election, but one followed';
+  const gapMs = Math.max(...commits.map((at, i) => (at > since ? at - (commits[i - 1] ?? at) - FRAME_MS : 0)));
+  const outageMs = listOutages(state.metrics.phases).reduce((sum, { from, to }) => sum + (to ?? state.wall) - (from ?? 0), 0);
+  if (Math.abs(outageMs - gapMs) > 2 * FRAME_MS + 1)
+    yield `the outage is ${Math.round(outageMs)} ms, but the gap in commits ${Math.round(gapMs)} ms`;
+  if (item.group === 'cluster') return;
+  if (!/ faults +[^ │]/.test(readView(state, 'overview'))) yield 'the timeline omits the fault';
+  if (!readView(state, 'faults').split('\n').slice(0, 10).join().includes(item.line))
+    yield 'Faults does not list the fault as the menu names it';
+}
+
+const sample = await open();
+const ITEMS = ['leader', 'follower'].flatMap((role) =>
+  sample.menu(sample.find(role)).map(({ key, label }) => ({ key, label, role })),
+);
+
+it.each(ITEMS)(
+  'tells the truth about $label on a $role, and about its end',
+  async ({ key, role }) => {
+    const play = await open();
+    const [{ cluster }, node] = [play, play.find(role)];
+    const [menu, since] = [play.menu(node), cluster.env.now];
+    const item = menu.find((each) => each.key === key) ?? expect.fail(key);
+    await play.run(item.line);
+    play.note(checkAccount(cluster, item, since));
+    // The fault has added its end to the menu: restart, resume or heal.
+    const end = role === 'leader' ? 'undo' : play.menu(node).find((each) => menu.every((old) => old.key !== each.key))?.line;
+    if (cluster.status.faults.length > 0) await play.run(end ?? 'heal');
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
+
+it(
+  'counts one outage from the kill of all nodes until they have started',
+  async () => {
+    const play = await open();
+    for (const line of ['kill all', 'undo']) await play.run(line);
+    if (listOutages(play.cluster.session.state.metrics.phases).length !== 1) play.note(['the outage is counted in parts']);
+    await play.run('restart all');
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
+
+it(
+  'agrees with doctor after several faults on leaders',
+  async () => {
+    const play = await open();
+    for (const fault of ['isolate', 'pause', 'isolate']) for (const line of [`${fault} leader`, 'heal']) await play.run(line);
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
+
+it(
+  'explains a refused election, and does not give its reason to a later one',
+  async () => {
+    const play = await open();
+    const node = play.find('follower');
+    await play.run(`elect ${node}`);
+    expect.soft(readWhy(play.cluster, node)).toMatch(/refused: .* still got heartbeats/);
+    await play.run(`transfer ${node}`);
+    expect(readWhy(play.cluster, 'leader')).toMatch(/started an election .*transfers leadership/);
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
+
+it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
+  'tells the truth about the pair of faults of seed %i',
+  async (seed) => {
+    const [play, random] = [await open(seed), createSeededRandom(seed)];
+    const pick = <T>(list: readonly T[]): T => list[random.integer(0, list.length)] ?? expect.fail('The list is empty.');
+    const lines: string[] = [];
+    for (let i = 0; i < 2; i += 1) {
+      const { line } = pick(play.menu(pick(play.cluster.status.nodes).id).filter(({ group }) => group !== 'cluster'));
+      lines.push(line);
+      await play.run(line);
+    }
+    while (play.cluster.status.faults.length > 0) await play.run(`heal ${pick(play.cluster.status.faults).id}`);
+    if (play.claims.size > 0) play.note([`after ${lines.join(' and ')}`]);
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
