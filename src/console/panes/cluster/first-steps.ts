@@ -56,7 +56,12 @@ function listSteps(state: State): readonly Step[] {
   const canWrite = readOnlyReason(state) === null;
   if (canWrite && capabilities.has('process-faults')) {
     const keys = `${key('fault-menu')}, then ${ownActionOf(state, 'k') === undefined ? 'k' : 'Enter'}`;
-    return [write, choose, { text: 'Kill it', keys, isDone: phase === 'killed' }, { text: 'Bring it back', keys: key('undo') }];
+    const kill = { text: 'Kill it', keys, isDone: phase === 'killed' };
+    // The cursor is still on the dead node, so the key for why would not explain the election.
+    const hasAsked = state.transcript.some(({ line }) => ['why leader', `why ${status.leader}`].includes(line.trim()));
+    const ask = { text: 'Ask who won', keys: `${key('command')}why leader`, isDone: hasAsked };
+    const canElect = kill.isDone && status.nodes.length > 2;
+    return [write, choose, kill, ...(canElect ? [ask] : []), { text: 'Bring it back', keys: key('undo') }];
   }
   if (!isEmpty) return [];
   const looks = [
@@ -67,7 +72,7 @@ function listSteps(state: State): readonly Step[] {
   return state.pinned === null ? [...looks, { text: 'Allow changes', keys: key('write') }] : looks;
 }
 
-/** With too few rows, the notes are left out first, and then the steps that are done. */
+/** With too few rows, the meanings are left out first, and then the steps that are done. */
 export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): readonly Row[] {
   const steps = listSteps(state);
   if (steps.length === 0 || height <= 0) return [];
@@ -76,9 +81,7 @@ export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): re
     return isDone ? [dim(name), span(glyphs.holds, 'good')] : [span(name), span(keys, 'key')];
   });
   if (height < rows.length) return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
-  const why = [span(` ${keyFor(state.keymap, 'command')}why leader`, 'key'), dim(' tells who won')];
-  const notes = experiment.get(state).phase === 'killed' ? [why] : MEANINGS;
-  const spare = height - rows.length - notes.length;
+  const spare = height - rows.length - MEANINGS.length;
   const gap = (from: number): readonly Row[] => (spare >= from ? [[]] : []);
-  return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...notes];
+  return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...MEANINGS];
 }

@@ -33,6 +33,7 @@ it.each([
   [120, 29],
 ])('shows the whole sentence of each selected key at %ix%i', (columns, rows) => {
   let state = open({ size: { columns, rows } });
+  expect(cellsOf(state).length).toBeGreaterThan(50);
   for (const { short, right } of listHelp(state, '').filter((entry) => entry.short !== undefined)) {
     const text = wordsOf(state);
     expect(text).toContain(`▸ ${short?.keys} ${short?.label}`);
