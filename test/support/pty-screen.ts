@@ -1,7 +1,9 @@
 /** A program on a real pseudo-terminal, its screen read through a real terminal parser. */
+
 import { resolve } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
 import xterm from '@xterm/headless';
+import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import { screenElements, screenSvg } from './screen-svg.ts';
 
 const PATIENCE_MS = 20_000;
@@ -139,10 +141,10 @@ export class PtyScreen {
   }
 }
 
-/** Answers a question until it is in use: in the first moment an answer counts as a key that is still held down. */
+/** Repeats an answer until it counts, since a new question ignores it. Quicker repeats would be ignored as a held key. */
 export async function answer<T>(screen: PtyScreen, key: string, outcome: Promise<T>): Promise<T> {
   screen.keys(key);
-  const again = setInterval(() => screen.keys(key), 20);
+  const again = setInterval(() => screen.keys(key), 2 * QUESTION_DEAD_MS);
   try {
     return await outcome;
   } finally {
