@@ -41,6 +41,7 @@ describe.each(['optional', 'required'])('with the colon %s', (colon) => {
 
   describe.each([
     [100, 40],
+    [100, 150],
     [450, 400],
     [700, 0],
     [700, 900],
@@ -51,7 +52,7 @@ describe.each(['optional', 'required'])('with the colon %s', (colon) => {
       expect(await listChanges(player)).toEqual(['healed isolate n5', 'healed link n3 n4 --drop 0.1']);
     });
 
-    it.each(['u', 'H'])('ends a new fault with %s', async (key) => {
+    it.each(['u', 'H', 'fh'])('ends a new fault with %s', async (key) => {
       const player = await open('overview', answerMs);
       await player.press(gapMs, 'fk', key);
       expect(await listChanges(player)).toEqual(['killed n1', 'healed kill n1']);

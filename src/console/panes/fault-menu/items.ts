@@ -9,6 +9,7 @@ import type { ClientFaultAction, ClientLinkFaultAction } from '../../../store/fa
 import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
 import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
+import { listUnsettledLines } from '../../actions/commands.ts';
 import type { State } from '../../state/state.ts';
 
 export interface FaultMenuItem {
@@ -28,7 +29,7 @@ export interface FaultMenuItem {
   readonly isHidden?: true;
 }
 
-type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript'>>;
+type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript' | 'now'>>;
 type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> &
   Partial<Pick<FaultMenuItem, 'about' | 'preview'>>;
 
@@ -237,9 +238,8 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   ];
 }
 
-function raftChoices({ status, capabilities, transcript = [] }: MenuState, node: NodeId): readonly Choice[] {
-  // A command that still runs may be about to inject a fault.
-  const mayHaveFault = status.faults.length > 0 || transcript.at(-1)?.result === null;
+function raftChoices({ status, capabilities, transcript = [], now = 0 }: MenuState, node: NodeId): readonly Choice[] {
+  const mayHaveFault = status.faults.length > 0 || listUnsettledLines({ transcript, now }).length > 0;
   const hasOtherData = status.nodes.some((each) => each.id === node && each.status?.divergence !== undefined);
   const isVoter = listVoters(status).includes(node);
   const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
