@@ -22,7 +22,7 @@ type KeyHandler = (state: State, key: Key) => State;
 
 const isModal = (state: State): boolean => overlayOf(state)?.isModal === true;
 const isLoading = (own: unknown): boolean => typeof (own as { readonly loading?: unknown }).loading === 'number';
-const isBusy = (state: State): boolean => !isInField(state) && (isModal(state) || state.slots.values().some(isLoading));
+const isBusy = (state: State): boolean => !isInField(state) && (isModal(state) || [...state.slots.values()].some(isLoading));
 
 export function queueKey(state: State, key: Key, handle: KeyHandler): State {
   const [{ current, waiting }, { now }, name] = [strokes.get(state), state, keyName(key)];
