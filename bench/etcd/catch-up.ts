@@ -72,6 +72,8 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const [returning = '', other] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
   const [client, reader] = [open(leader), open(returning)];
   const delay = `--delay ${Number(values['round-trip-ms']) / 2}ms --both`;
+  // A node without any revision would propose one for each read below.
+  await client.put('first', 'v');
   await run(`fault isolate ${returning}`);
   await fill(client);
   await sleep(3_000);

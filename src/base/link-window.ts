@@ -5,16 +5,22 @@
  *
  * The sender reports each message and each acknowledgement by its position, which is a log index or the offset of its end.
  */
+
+/** The best rate is remembered for at least this many round trips, as in BBR, so that one pause does not close the window. */
+const PERIOD_ROUND_TRIPS = 4;
+
 export class LinkWindow {
   #unanswered: { readonly position: number; readonly sentAt: number; readonly inflightBytes: number }[] = [];
   #highestPosition = 0;
   #shortestMs = Number.POSITIVE_INFINITY;
-  #bytesPerMs = 0;
+  /** The most bytes per millisecond in this period and in the one before. */
+  #best = { current: 0, previous: 0, endsAt: 0 };
 
   /** The window whose surplus waits for `queueShare` of a round trip, or `maxQueueMs` if that is less. 0 before any answer. */
   bytes(queueShare: number, maxQueueMs: number): number {
-    if (this.#bytesPerMs === 0) return 0;
-    return this.#bytesPerMs * (this.#shortestMs + Math.min(queueShare * this.#shortestMs, maxQueueMs));
+    const bytesPerMs = Math.max(this.#best.current, this.#best.previous);
+    if (bytesPerMs === 0) return 0;
+    return bytesPerMs * (this.#shortestMs + Math.min(queueShare * this.#shortestMs, maxQueueMs));
   }
 
   /** `inflightBytes` includes this message. A repeated one is not timed, since the answer may be to either copy (RFC 6298 §3). */
@@ -30,13 +36,15 @@ export class LinkWindow {
     if (newest === undefined) return;
     const roundTripMs = now - newest.sentAt;
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
-    this.#bytesPerMs = newest.inflightBytes / Math.max(1, roundTripMs);
+    if (now >= this.#best.endsAt)
+      this.#best = { current: 0, previous: this.#best.current, endsAt: now + PERIOD_ROUND_TRIPS * roundTripMs };
+    this.#best.current = Math.max(this.#best.current, newest.inflightBytes / Math.max(1, roundTripMs));
   }
 
   /** Called when the messages in flight may be lost. The link may have changed too. */
   onLost(): void {
     this.#unanswered = [];
     this.#shortestMs = Number.POSITIVE_INFINITY;
-    this.#bytesPerMs = 0;
+    this.#best = { current: 0, previous: 0, endsAt: 0 };
   }
 }
