@@ -50,7 +50,7 @@ export class RaftCore {
   /** Whether the combined effects of all inputs so far have been processed, as they must be before a Ready. */
   #isSettled = false;
   #lastTicket: ReadIndexTicket = 0;
-  /** The time of the last tick that found the disk stuck. */
+  /** The time of the last tick that found the disk stalled. */
   #stalledAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: RaftCoreOptions) {
@@ -218,9 +218,9 @@ export class RaftCore {
       emptyDisk.onPersisted();
     }
     // A new term or vote has reached the disk. The election timeout starts again, since the other voters must write theirs too.
-    // The time of a write that was stuck says nothing about their disks.
-    const wasStuck = this.#stalledAt > handedAt;
-    if (durability.hardState !== hardState && leaderHint === null && !wasStuck) timer.allowForDisks(now, now - handedAt);
+    // The time of a write that was stalled says nothing about their disks.
+    const wasStalled = this.#stalledAt > handedAt;
+    if (durability.hardState !== hardState && leaderHint === null && !wasStalled) timer.allowForDisks(now, now - handedAt);
     // A full disk still stores the term and the vote, so the role hears of a refused write too.
     this.#role.onPersisted();
   }

@@ -51,7 +51,7 @@ export class Durability {
   /** Called with the durable index when the disk has refused the entries after it. */
   onRefused: (durableIndex: LogIndex) => void = () => {};
 
-  /** Begins with the state recovered from disk. The disk counts as stuck if a small write takes longer than `stallMs`. */
+  /** Begins with the state recovered from disk. The disk counts as stalled if a small write takes longer than `stallMs`. */
   constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
     this.#hardState = hardState;
     this.#handedState = hardState;
@@ -80,7 +80,7 @@ export class Durability {
   }
 
   /**
-   * Time from which the disk counts as stuck if it completes nothing more; Infinity if no write is pending. A disk that completes
+   * Time from which the disk counts as stalled if it completes nothing more; Infinity if no write is pending. A disk that completes
    * operations is alive, so the time that a batch has waited for earlier ones does not count.
    */
   get stalledFrom(): Millis {

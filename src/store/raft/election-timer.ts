@@ -15,7 +15,7 @@ const USUAL_TERMS = 3;
 const USUAL_BACKOFF_TIMEOUTS = 2;
 /**
  * A voter may have to write a term and then its vote. Each takes four operations, and a disk that needs two election timeouts for
- * one operation counts as stuck. So waiting longer gains no vote.
+ * one operation counts as stalled. So waiting longer gains no vote.
  */
 const MAX_ALLOWANCE_TIMEOUTS = 16;
 /** A wider random range would cost more time than the split votes that it prevents. */

@@ -1,7 +1,7 @@
 /** Whether a node may take part in elections as a candidate. */
 import type { RaftState } from './state.ts';
 
-/** Whether this node could lead: it may be needed as leader, and neither lost entries nor a stuck disk, for example, prevent it. */
+/** Whether this node could lead: it may be needed as leader, and neither lost entries nor a stalled disk, for example, prevent it. */
 export function isFitToLead(state: RaftState): boolean {
   return (
     state.mayBeNeededAsLeader &&

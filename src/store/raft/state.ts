@@ -107,7 +107,7 @@ export class RaftState {
         ? new MembershipHistory(options.configuration, entries)
         : new MembershipHistory(this.#snapshot.configuration, entries, last.index, this.#snapshot.configuredAt);
     this.configuredAddresses = options.configuration.addresses;
-    // The disk counts as stuck if a write takes two election timeouts: other members have elected a new leader by then.
+    // The disk counts as stalled if a write takes two election timeouts: other members have elected a new leader by then.
     this.durability = new Durability(hardState, this.log.lastIndex, 2 * electionMs);
     this.durability.onRefused = (durableIndex) => this.outbox.dropAcknowledgementsAfter(durableIndex);
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
@@ -188,19 +188,19 @@ export class RaftState {
     return this.now - this.#leaderContact.heardAt;
   }
 
-  /** Whether the disk is stuck: a write has taken so long that this node cannot keep promises such as votes in time. */
+  /** Whether the disk is stalled: a write has taken so long that this node cannot keep promises such as votes in time. */
   get storageStalled(): boolean {
     return this.now >= this.stalledFrom;
   }
 
-  /** The time from which the disk counts as stuck. An only voter waits for its disk, since no other node could take over. */
+  /** The time from which the disk counts as stalled. An only voter waits for its disk, since no other node could take over. */
   get stalledFrom(): Millis {
     return this.isAlone ? asMillis(Number.POSITIVE_INFINITY) : this.durability.stalledFrom;
   }
 
   /**
    * When this node starts its next election. The timer does not expire while a term or vote is being written, unless the disk
-   * is stuck: another term would only need another write.
+   * is stalled: another term would only need another write.
    */
   get electionDeadline(): Millis {
     const { term, votedFor } = this.durability.hardState;

@@ -56,7 +56,7 @@ interface Watch extends KeyRangeBounds {
 /** Watches whose connection was full are retried this often. */
 const TICK_MS = 50;
 /** Watches end after this long without a known leader, since this node may be cut off and miss changes. */
-const LEADERLESS_MS = 3_000;
+export const LEADERLESS_MS = 3_000;
 /** Progress goes to this many connections in each tick. More get it when their last revision is about to be compacted. */
 const PROGRESS_CONNECTIONS = { usual: 32, urgent: 512 };
 /** A watch without events is sent the current revision this often, so that its client can resume from there. */

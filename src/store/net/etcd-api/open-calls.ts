@@ -3,13 +3,13 @@ import type { OverloadCounter } from '../../../base/overload-counter.ts';
 import { poll } from '../../../base/wait.ts';
 import type { MethodName } from '../../etcd-proto/services.ts';
 import type { NodeKvService } from '../api/service.ts';
+import { LEADERLESS_MS } from '../api/watch-registry.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { type Call, isStream } from './call.ts';
 import { cancelledError, deadlineError, type EtcdError, etcdError, ownError } from './errors.ts';
 import { findUnavailable } from './unavailable.ts';
 
 const TICK_MS = 50;
-const LEADERLESS_MS = 3_000;
 /** Clients open a refused stream again without a pause, also if they know no other node. */
 const REFUSAL_DELAY_MS = 250;
 /** A follower of etcd believes in a dead leader for this long, so its clients do not expect "no leader" any sooner. */

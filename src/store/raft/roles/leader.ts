@@ -66,10 +66,10 @@ export class RaftLeader extends RaftRoleHandler {
   /** Whether this leader is removed from the cluster: the configuration without it is committed. */
   #hasLeft = false;
   /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
-  #uncommittedBytes: number;
+  #uncommittedUnits: number;
   /** The last entry that a majority has received, and the size of the entries after it. */
   #receivedIndex: LogIndex;
-  #unreceivedBytes: number;
+  #unreceivedUnits: number;
 
   constructor(state: RaftState) {
     super();
@@ -82,9 +82,9 @@ export class RaftLeader extends RaftRoleHandler {
     this.#changer = this.#createChanger();
     this.#heartbeatAt = asMillis(state.now + state.heartbeatMs);
     this.#quorumCheckAt = asMillis(state.now + state.electionMs);
-    this.#uncommittedBytes = state.log.bytesAfter(state.commitIndex);
+    this.#uncommittedUnits = state.log.bytesAfter(state.commitIndex);
     this.#receivedIndex = state.commitIndex;
-    this.#unreceivedBytes = this.#uncommittedBytes;
+    this.#unreceivedUnits = this.#uncommittedUnits;
   }
 
   /** Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is committed (Raft §5.4.2, §8). */
@@ -112,7 +112,7 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   get backlog(): LeaderBacklog {
-    return { unreceivedUnits: this.#unreceivedBytes, roomUnits: this.#state.limits.uncommittedBytes - this.#uncommittedBytes };
+    return { unreceivedUnits: this.#unreceivedUnits, roomUnits: this.#state.limits.uncommittedBytes - this.#uncommittedUnits };
   }
 
   propose(time: WallClockTime, data: string): ProposalAppendResult {
@@ -120,7 +120,7 @@ export class RaftLeader extends RaftRoleHandler {
     if (this.#transfer.target !== null) return { ok: false, reason: 'transferring', leader: id };
     const hasTooManyEntries = log.lastIndex - commitIndex >= limits.uncommittedEntries;
     // A single entry is always accepted, however large it is.
-    const hasTooManyBytes = this.#uncommittedBytes > 0 && this.#uncommittedBytes + data.length > limits.uncommittedBytes;
+    const hasTooManyBytes = this.#uncommittedUnits > 0 && this.#uncommittedUnits + data.length > limits.uncommittedBytes;
     if (hasTooManyEntries || hasTooManyBytes) return { ok: false, reason: 'backlog-full', leader: id };
     this.#pacer.onProposed();
     this.#throttle.onProposed(this.#state.now, logIndexAfter(log.lastIndex));
@@ -316,8 +316,8 @@ export class RaftLeader extends RaftRoleHandler {
     const { log, term } = this.#state;
     const index = logIndexAfter(log.lastIndex);
     this.#state.append({ index, term, time: time > log.lastTime ? time : log.lastTime, kind, data });
-    this.#uncommittedBytes += data.length;
-    this.#unreceivedBytes += data.length;
+    this.#uncommittedUnits += data.length;
+    this.#unreceivedUnits += data.length;
     return { index, term };
   }
 
@@ -338,8 +338,8 @@ export class RaftLeader extends RaftRoleHandler {
     this.#pacer.onCommitted(reached);
     this.#throttle.onCommitted(state.now, reached);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
-      this.#uncommittedBytes -= log.entry(at)?.data.length ?? 0;
-    assert(this.#uncommittedBytes >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
+      this.#uncommittedUnits -= log.entry(at)?.data.length ?? 0;
+    assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
     state.commitTo(reached);
   }
 
@@ -352,7 +352,7 @@ export class RaftLeader extends RaftRoleHandler {
     );
     const received = asLogIndex(Math.max(reported, commitIndex));
     if (received <= this.#receivedIndex) return;
-    this.#unreceivedBytes -= log.bytesAfter(this.#receivedIndex, received);
+    this.#unreceivedUnits -= log.bytesAfter(this.#receivedIndex, received);
     this.#receivedIndex = received;
   }
 
