@@ -67,7 +67,7 @@ const WITH_IO = [
 /** The real host and what only it uses: sockets, the process, its configuration, and the faults of real machines. */
 const OUTSIDE_THE_SIMULATOR = new RegExp(
   [
-    'net/(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address)\\.ts',
+    'net/(?:server|connect|connection-table|long-turn|member-relay|address-probes|probe-address|real-lookup)\\.ts',
     'net/etcd-api/(?:port|grpc-call|grpc-session|refused-clients)\\.ts',
     'node/(?:process/real-|check/|health/|faults/(?:operation-log|published-faults)|trace/trace-clock|data/file-reader)',
     'node/process/(?:event-loop-delay|memory-limit|open-file)-monitor\\.ts',

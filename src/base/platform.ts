@@ -15,6 +15,9 @@ export const IS_WINDOWS = PLATFORM === 'win32';
 /** Whether processes can be listed, and signalled to stop, pause or resume. */
 export const HAS_SIGNALS = !IS_WINDOWS;
 
+/** Whether Node's sockets look up only the address families that the machine has. */
+export const USES_ADDRCONFIG = !IS_WINDOWS;
+
 /** Null on Windows, where advised lines are written for PowerShell. */
 export const POSIX_SHELL: string | null = IS_WINDOWS ? null : '/bin/sh';
 

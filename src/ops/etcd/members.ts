@@ -3,7 +3,7 @@
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { ClientDeadline, TIMED_OUT } from '../../client/deadline.ts';
 import type { Member } from '../../store/etcd-proto/generated/messages.ts';
-import { resolveHost } from '../../store/net/shared-lookup.ts';
+import { resolveHost } from '../../store/net/real-lookup.ts';
 import { parseUrlHostAndPort } from '../cluster/connection-steps.ts';
 import { toHex } from './transport/transport.ts';
 

@@ -8,6 +8,7 @@ import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { createCertificateVerifier, describeConnectError, describeReplacedNode } from './connect-problem.ts';
+import { lookup } from './real-lookup.ts';
 import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
 import {
   CLIENT_FEATURE_HEADERS,
@@ -18,7 +19,6 @@ import {
 } from './rpc/connection-features.ts';
 import type { RpcSocketOptions } from './rpc/rpc-handler.ts';
 import { RpcSocket } from './rpc/rpc-socket.ts';
-import { lookup } from './shared-lookup.ts';
 import type { FrameSocket } from './socket.ts';
 import { webSocketLimitOptions, webSocketMaskOptions } from './ws-limits.ts';
 

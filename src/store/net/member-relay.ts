@@ -4,9 +4,9 @@ import type { NodeId } from '../../base/brand.ts';
 import { createCertificateVerifier, describeConnectError } from './connect-problem.ts';
 import type { ConnectionTable } from './connection-table.ts';
 import type { ClientIdentity } from './handshake-authenticator.ts';
+import { lookup } from './real-lookup.ts';
 import { RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
 import { LIMIT_HEADER } from './rpc/connection-features.ts';
-import { lookup } from './shared-lookup.ts';
 
 /** Shorter than a client's timeout for a connection, so that the client learns where the attempt has failed. */
 const UPSTREAM_TIMEOUT_MS = 1_500;

@@ -5,7 +5,7 @@
 import { connect as connectTcp, isIP, type Socket } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
 import type { AddressAnswer } from '../replica/status.ts';
-import { lookup } from './shared-lookup.ts';
+import { lookup } from './real-lookup.ts';
 
 const TIMEOUT_MS = 1_500;
 const MAX_REPLY_LENGTH = 2_048;

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { asMillis } from '../../../src/base/brand.ts';
-import { lookup, shareLookups } from '../../../src/store/net/shared-lookup.ts';
+import { lookup } from '../../../src/store/net/real-lookup.ts';
+import { shareLookups } from '../../../src/store/net/shared-lookup.ts';
 
 it.each([
   [0, 0, 2],

@@ -5,7 +5,7 @@ import { TLSSocket } from 'node:tls';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { onAbort } from '../../../client/deadline.ts';
 import { classifyConnectFailure, describeConnectError } from '../../../store/net/connect-problem.ts';
-import { lookup } from '../../../store/net/shared-lookup.ts';
+import { lookup } from '../../../store/net/real-lookup.ts';
 import { EtcdCallError, timeoutError } from './call-error.ts';
 import { MAX_RESPONSE_BYTES, type Timing, type TlsOptions } from './channel.ts';
 

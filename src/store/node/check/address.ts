@@ -1,7 +1,7 @@
 /** Checks that a node can listen at its address, and resolves the host names of the members. */
 import { createServer, isIP } from 'node:net';
 import { errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
-import { resolveHost } from '../../net/shared-lookup.ts';
+import { resolveHost } from '../../net/real-lookup.ts';
 import type { ResolvedName, StartProblem } from '../../replica/status.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { withinTimeout } from './timeout.ts';
