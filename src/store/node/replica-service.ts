@@ -33,7 +33,14 @@ import type { LinearizableReadOutcome, ProposalOutcome } from '../replica/pendin
 import type { RaftLogStore, ReplicaClock } from '../replica/ports.ts';
 import { toProposal } from '../replica/proposal.ts';
 import type { Replica } from '../replica/replica.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic, PeerConnectionStatus } from '../replica/status.ts';
+import type {
+  LogRow,
+  MemberStatus,
+  NodeEvent,
+  NodeEventTopic,
+  PeerConnectionStatus,
+  StorageLimitWarning,
+} from '../replica/status.ts';
 import { describeStuck } from '../replica/stuck-timer.ts';
 import type { NodeFaultController } from './faults/published-faults.ts';
 import type { CallProbe, NodeHost, ProcessMonitor } from './host.ts';
@@ -65,6 +72,12 @@ export interface ReplicaServiceOptions {
   readonly failures: () => NodeFailures;
 }
 
+function withRetention(shortage: StorageLimitWarning, { retention }: Replica): StorageLimitWarning {
+  return shortage.kind === 'memory'
+    ? { ...shortage, historyBytes: retention.historyBytes, logBytes: retention.logBytes }
+    : shortage;
+}
+
 export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatus {
   const { replica } = options;
   const certificateEndsAt = options.certificateEndsAt();
@@ -79,7 +92,7 @@ export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatu
     ...(options.logStore.isFull ? { fullDisk: { dir: options.dataDir } } : {}),
     dataBytes: replica.machine.dataBytes,
     ...(options.growth.quotaBytes === null ? {} : { quotaBytes: options.growth.quotaBytes }),
-    ...(shortage === null ? {} : { shortage }),
+    ...(shortage === null ? {} : { shortage: withRetention(shortage, replica) }),
     ...(certificateEndsAt === null ? {} : { certificateEndsAt }),
     ...options.failures(),
     wallTime: options.host.clock.wallTime(),

@@ -168,6 +168,8 @@ const storageLimitWarning = lazyValue(() =>
     refusesWrites: z.boolean().describe('Deletes are still accepted.'),
     kind: z.enum(['quota', 'memory']).optional(),
     detail: shortTextSchema.describe('Names the limit and how much of it is used, without a full stop.'),
+    historyBytes: nonNegativeIntSchema.optional().describe('An estimate of the memory of the history, if memory is short.'),
+    logBytes: nonNegativeIntSchema.optional().describe('The same for the log.'),
   }),
 );
 

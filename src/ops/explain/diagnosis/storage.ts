@@ -11,9 +11,10 @@ import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
-import { isOfNewerRelease, listAwaited, shortageKind } from '../node-texts.ts';
+import { isOfNewerRelease, listAwaited } from '../node-texts.ts';
 import { onMachines, onPlatform, startNodes } from './remedies.ts';
 import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, needsStart, type ReportingNode } from './reports.ts';
+import { findShortage } from './shortage.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
 const SLOW_SYNC_MS = 10;
@@ -155,53 +156,6 @@ function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNo
   const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
   const remedy = [successor === undefined ? onMachines(cluster, [id], `restart ${id}`) : runCommand('transfer', successor)];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `A snapshot of ${id} is overdue.`, evidence, remedy };
-}
-
-/** All nodes hold the same data, so they reach a limit together. The leader's limit decides about writes. */
-function findShortage(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
-  const short = nodes.flatMap(({ id, status: { shortage } }) => (shortage === undefined ? [] : [{ id, ...shortage }]));
-  const refusing = short.filter(({ refusesWrites }) => refusesWrites);
-  const first = refusing.find(({ id }) => id === cluster.leader) ?? refusing[0] ?? short[0];
-  if (first === undefined) return [];
-  const ids = (refusing.length > 0 ? refusing : short).map(({ id }) => id);
-  const isQuota = shortageKind(first) === 'quota';
-  const limit = isQuota ? 'quota' : 'memory limit';
-  const reached =
-    first.id === cluster.leader
-      ? `Writes are refused: the ${limit} is reached.`
-      : `${list(ids)} reached the ${limit}, and as leader would refuse writes.`;
-  const raise = isQuota ? raiseQuota(cluster) : onMachines(cluster, ids, `give ${list(ids)} more memory`);
-  return [
-    {
-      kind: 'shortage',
-      severity: first.refusesWrites ? 'error' : 'warn',
-      nodes: ids,
-      text: first.refusesWrites ? reached : `The data of ${list(ids)} are near the ${limit}, at which writes are refused.`,
-      evidence: [
-        ...short.map(({ detail }) => `${detail}.`),
-        ...(isQuota ? [] : nodes.filter(({ id }) => ids.includes(id)).flatMap(describeGroup)),
-      ],
-      remedy: [
-        runCommand('usage'),
-        byHand('delete keys under the prefixes that the command usage shows'),
-        { ...raise, when: 'if all keys are needed' },
-      ],
-    },
-  ];
-}
-
-function describeGroup({ id, status: { groupMemory } }: ReportingNode): readonly string[] {
-  return groupMemory === undefined
-    ? []
-    : [`The cgroup ${groupMemory.group} limits the memory of ${id} to ${formatByteSize(groupMemory.limitBytes)}.`];
-}
-
-/** Each node.json is written from the file that the step names. */
-function raiseQuota({ dir, operatorDir = "the operator's folder" }: ClusterStatus): RemedyStep {
-  if (dir !== null) return byHand(`raise quotaBytes in ${dir}/cluster.json, then stop and start the cluster`);
-  return byHand(
-    `raise quotaBytes in access.json of ${operatorDir}, run sync, copy each node.json, and restart the nodes one at a time`,
-  );
 }
 
 /** One slow disk beside fast ones delays no write until another node fails. */

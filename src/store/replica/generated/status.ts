@@ -319,6 +319,10 @@ export interface StorageLimitWarning {
   readonly kind?: "quota" | "memory" | undefined;
   /** Names the limit and how much of it is used, without a full stop. */
   readonly detail: string;
+  /** An estimate of the memory of the history, if memory is short. */
+  readonly historyBytes?: number | undefined;
+  /** The same for the log. */
+  readonly logBytes?: number | undefined;
 }
 
 export interface LimitUsage {
