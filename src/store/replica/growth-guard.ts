@@ -9,8 +9,8 @@ import type { StorageLimitWarning } from './status.ts';
 
 /** Share of a memory limit above which writes are refused. The rest is for reads, deletes and snapshots. */
 export const REFUSE_RATIO = 0.85;
-/** The same while the log and the history are giving way, which takes a moment. */
-const FREEING_REFUSE_RATIO = 0.92;
+/** The same while the history is giving way, which takes a moment. */
+const FREEING_REFUSE_RATIO = 0.9;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
 const WARN_RATIO = 0.8;
 export const MEMORY_WARNING_SHARE = WARN_RATIO * REFUSE_RATIO;

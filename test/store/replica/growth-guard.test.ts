@@ -4,7 +4,10 @@ import { GrowthGuard, type MemoryLimitUsage } from '../../../src/store/replica/g
 
 const MIB = 1_024 ** 2;
 
-function guardWith(quotaBytes: number | null): {
+function guardWith(
+  quotaBytes: number | null,
+  isFreeing = false,
+): {
   guard: GrowthGuard;
   use: (share: number) => void;
   heard: (boolean | null)[];
@@ -17,6 +20,7 @@ function guardWith(quotaBytes: number | null): {
     quotaBytes,
     now: () => now,
     readMemory: () => memory,
+    isFreeingMemory: () => isFreeing,
     onChange: (shortage) => heard.push(shortage?.refusesWrites ?? null),
   });
   const use = (share: number): void => {
@@ -37,6 +41,14 @@ describe('a node whose data grow', () => {
     expect(heard).toEqual([false, true, false, null]);
     expect(guard.shortage(90 * MIB)?.kind).toBe('quota');
     expect(guard.shortage(90 * MIB)?.detail).toBe('The data of n1 uses 90 MiB of a quota of 100 MiB');
+  });
+
+  it('accepts writes a little longer while its history gives way', () => {
+    const { guard, use } = guardWith(null, true);
+    use(0.88);
+    expect(guard.refuses(MIB)).toBe(false);
+    use(0.91);
+    expect(guard.refuses(MIB)).toBe(true);
   });
 
   it('refuses before a limit of memory ends it, with and without a quota', () => {
