@@ -1,5 +1,6 @@
 import type { LogIndex, Revision, WallClockTime } from '../../base/brand.ts';
 import type { KeyValue, StoredKeyValue } from './commands.ts';
+import { sharedUnitsOf } from './memory/value-bytes.ts';
 
 /**
  * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
@@ -39,6 +40,10 @@ export function getChangedKey(change: KeyChange): string {
  */
 export function countKeyChangeUtf16Units(change: KeyChange): number {
   return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
+}
+
+export function countSharedUnits(change: KeyChange): number {
+  return change.type === 'put' ? sharedUnitsOf(change.kv.value, change.previous?.value) : 0;
 }
 
 function unitsOfVersion(kv: StoredKeyValue | null): number {

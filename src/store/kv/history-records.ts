@@ -20,7 +20,7 @@ import { DeletedRanges } from './deleted-ranges.ts';
 import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import type { KvMachine } from './machine.ts';
-import type { PackedChange } from './memory/packed-changes.ts';
+import { keyOfRecord, type PackedChange } from './memory/packed-changes.ts';
 import { bytesOf, MAX_COPIED_BYTES, type StoredValue, ValueBytes } from './memory/value-bytes.ts';
 
 const START = 1;
@@ -185,6 +185,7 @@ export class HistoryRestorer {
   #history: KvHistory | null = null;
   readonly #endedLeases: EndedLease[] = [];
   readonly #deletedRanges = new DeletedRanges(0);
+  readonly #lastWritten = new Map<string, ValueBytes>();
   /** Whether the ranges reach up to the next start. */
   #hasDeletedRanges = false;
 
@@ -197,8 +198,7 @@ export class HistoryRestorer {
       else if (kind === DELETED) this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
       else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
         const record = fields.sized();
-        const values: PackedChange['values'] =
-          kind & HAS_VALUES ? [copyValue(fields.sized()), copyValue(fields.sized())] : undefined;
+        const values = kind & HAS_VALUES ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized()) : undefined;
         this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
       } else throw new RangeError(`unexpected record of kind ${kind}`);
     }
@@ -211,7 +211,15 @@ export class HistoryRestorer {
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 
+  /** The file has a value once as written and once as replaced. With two copies, a node might not fit into its memory again. */
+  #copyValues(key: string, written: Buffer, replaced: Buffer): PackedChange['values'] {
+    const [value, earlier] = [copyValue(written), this.#lastWritten.get(key)];
+    if (typeof value !== 'string') this.#lastWritten.set(key, value);
+    return [value, earlier?.bytes.equals(replaced) === true ? earlier : copyValue(replaced)];
+  }
+
   #start(fields: FieldReader): void {
+    this.#lastWritten.clear();
     this.#history = new KvHistory(asRevision(fields.number()), this.#hasDeletedRanges ? this.#deletedRanges : undefined);
     this.#hasDeletedRanges = false;
     if (fields.byte() === 1) this.#history.addEmptyFirst();

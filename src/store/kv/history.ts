@@ -11,7 +11,7 @@
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { historyUnitsFor, LIMITS } from '../../base/limits.ts';
-import { countKeyChangeUtf16Units, type KeyChange } from './change.ts';
+import { countKeyChangeUtf16Units, countSharedUnits, type KeyChange } from './change.ts';
 import type { StoredKeyValue } from './commands.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
 import { KeyLifetimes } from './key-lifetimes.ts';
@@ -69,6 +69,7 @@ export class KvHistory {
   /** Whether revision 1 has no changes, so that a history that begins with it is complete. */
   #isFirstEmpty = false;
   #units = 0;
+  #sharedUnits = 0;
   #changes = 0;
   #hold = Number.POSITIVE_INFINITY;
   #heldUnits = 0;
@@ -112,9 +113,9 @@ export class KvHistory {
     return this.#units;
   }
 
-  /** An estimate of the memory. It is too high for large values, which the changes share with each other and with the keys. */
+  /** An estimate of the memory. It includes the large values that the history shares with the keys. */
   get bytes(): number {
-    return this.#units + BYTES_PER_CHANGE * this.#changes;
+    return this.#units - this.#sharedUnits + BYTES_PER_CHANGE * this.#changes;
   }
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
@@ -204,6 +205,7 @@ export class KvHistory {
     this.#changes += 1;
     if (hasMore) return;
     this.#units += this.#ring.unitsOf(this.newest);
+    this.#sharedUnits += this.#ring.sharedUnitsOf(this.newest);
     this.#lifetimes.restored(this.newest);
   }
 
@@ -235,6 +237,7 @@ export class KvHistory {
 
   #count(change: KeyChange): void {
     this.#units += countKeyChangeUtf16Units(change);
+    this.#sharedUnits += countSharedUnits(change);
     this.#changes += 1;
     this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + change.kv.value.length : 0);
   }
@@ -250,6 +253,7 @@ export class KvHistory {
     const at = asRevision(this.#floor + 1);
     const count = this.#ring.countOf(at);
     this.#units = at === this.newest ? 0 : this.#units - this.#ring.unitsOf(at);
+    if (this.#sharedUnits > 0) this.#sharedUnits -= this.#ring.sharedUnitsOf(at);
     this.#noteDeletedRanges(at, count);
     this.#changes -= count;
     this.#floor = at;

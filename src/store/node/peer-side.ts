@@ -118,6 +118,8 @@ export class PeerSide {
       onSwitch: hooks.onSwitch,
       onFatal: hooks.onFatal,
     });
+    // The replica may shorten the loaded history. That memory counts as free only if the monitor has seen it in use.
+    memory.uses(0);
     this.replica = this.#createReplica(random, recovered);
     this.#trimmer = createMemoryTrimmer(config, memory, log, clock, this.replica);
     this.#addresses = new AddressKeeper(this.replica, opened.faults.clock);

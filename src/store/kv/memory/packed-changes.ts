@@ -25,7 +25,7 @@ import {
 } from '../../../base/packed-record-queue.ts';
 import { countKeyChangeUtf16Units, type KeyChange } from '../change.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
-import type { StoredValue } from './value-bytes.ts';
+import { type StoredValue, sharedUnitsOf } from './value-bytes.ts';
 
 const TIME_AT = 8;
 const SESSION_AT = 16;
@@ -172,11 +172,20 @@ export class PackedChanges {
     return view.getUint32(at + UNITS_AT, true);
   }
 
+  sharedUnitsAt(place: number): number {
+    const values = this.#values.get(this.#dropped + place);
+    return sharedUnitsOf(values?.[0], values?.[1]);
+  }
+
   dropFirst(): void {
     if (this.#values.size > 0) this.#values.delete(this.#dropped);
     this.#dropped += 1;
     this.#rows.drop(1);
   }
+}
+
+export function keyOfRecord(record: Buffer): string {
+  return keyOf({ bytes: record, view: new DataView(record.buffer, record.byteOffset, record.length), at: 0 });
 }
 
 function isDeletion({ view, at }: PackedRecordLocation): boolean {

@@ -7,7 +7,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
-import { countKeyChangeUtf16Units, earlierRevisionOf, getChangedKey, type KeyChange } from '../change.ts';
+import { countKeyChangeUtf16Units, countSharedUnits, earlierRevisionOf, getChangedKey, type KeyChange } from '../change.ts';
 import type { StoredKeyValue } from '../commands.ts';
 import { MultiChangeRevisions } from './multi-change-revisions.ts';
 import { type PackedChange, PackedChanges } from './packed-changes.ts';
@@ -92,6 +92,15 @@ export class RevisionRing {
     let units = 0;
     for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
       units += first === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(first + which);
+    return units;
+  }
+
+  /** The part of `unitsOf` that takes no memory of its own. */
+  sharedUnitsOf(at: number): number {
+    const first = this.isLoose(at) ? null : this.#packedPlaceOf(at);
+    let units = 0;
+    for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
+      units += first === null ? countSharedUnits(this.changeOf(at, which)) : this.#packed.sharedUnitsAt(first + which);
     return units;
   }
 

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { asLogIndex } from '../../../src/base/brand.ts';
+import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
+import { HistoryEncoder, HistoryRestorer } from '../../../src/store/kv/history-records.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
+
+const [WRITES, VALUE_BYTES] = [400, 10_000];
+
+it.each(['written', 'restored'])('a %s history holds and counts each large value once', (how) => {
+  const machine = new KvMachine();
+  for (let index = 1; index <= WRITES; index += 1) {
+    const value = String(index).padEnd(VALUE_BYTES, '.');
+    machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: `k${index % 3}`, value, request: null }));
+  }
+  if (how === 'restored') {
+    const [encoder, restorer] = [new HistoryEncoder(machine, 65_536), new HistoryRestorer()];
+    for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
+    restorer.finish(machine);
+  }
+  const { history } = machine;
+  const values = Array.from({ length: WRITES }, (_, at) => history.packedChangeOf(at + 1, 0).values ?? []).flat();
+  expect(new Set(values.filter((value) => value !== '')).size).toBe(WRITES);
+  expect(history.bytes / (WRITES * VALUE_BYTES)).toBeCloseTo(1, 1);
+  machine.limitHistory(undefined, history.bytes / 2 + VALUE_BYTES / 2);
+  expect(history.compactedBelow).toBe(WRITES / 2);
+  machine.limitHistory(undefined, 0);
+  expect(history.bytes).toBe(0);
+});
