@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asRevision, asTerm, type LogIndex } from '../../../src/base/brand.ts';
 import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
@@ -23,6 +23,7 @@ function takenAt(
   entries: number,
   busyTo = 0,
   replies: readonly KvCommandReply[] = [],
+  keys = 0,
 ): number[] {
   const taken: number[] = [];
   let applied = asLogIndex(0);
@@ -67,6 +68,7 @@ function takenAt(
     onHistoryLost: nothing,
   });
   const machine = new KvMachine();
+  vi.spyOn(machine, 'size', 'get').mockReturnValue(keys);
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
     snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never, replies);
@@ -104,6 +106,7 @@ describe('entries that change many keys', () => {
     ['an ended lease', { type: 'revoked', revoked: true, revision, deleted: 100 }],
   ])('make a snapshot due through %s, unless snapshotEntries is set', (_, reply) => {
     expect(takenAt({}, 4_500, 0, [reply])).toEqual([2_000, 4_000]);
+    expect(takenAt({}, 4_500, 0, [reply], 120_000), 'a large store waits longer').toEqual([3_600]);
     expect(takenAt(frequentSnapshotPolicy(3_000), 4_500, 0, [reply])).toEqual([3_000]);
   });
 });
