@@ -8,7 +8,7 @@ import { buildFaultMenu, type FaultMenuItem } from '../../src/console/panes/faul
 import { listOutages } from '../../src/console/state/phases.ts';
 import { findFalseEvents } from '../support/frame-rules.ts';
 import { FRAME_MS, LocalConsole } from '../support/local-console.ts';
-import { RUNS_FULL_SEARCHES, RUNS_LONG_SEARCHES, searchSize } from '../support/search-size.ts';
+import { RUNS_FULL_SEARCHES, RUNS_LONG_SEARCHES, searchCases, searchSize } from '../support/search-size.ts';
 import { checkAdvice, checkOverview, checkSettledViews, readView, readWhy } from '../support/view-rules.ts';
 
 /** An election is over after the first time. A start, a stall and the findings about a disk take the second. */
@@ -83,8 +83,10 @@ const sample = await open();
 const ITEMS = ['leader', 'follower'].flatMap((role) =>
   sample.menu(sample.find(role)).map(({ key, label }) => ({ key, label, role })),
 );
+/** `npm test` plays each item once, on the two roles in turn. */
+const ONCE_EACH = [...Map.groupBy(ITEMS, ({ key }) => key).values()].flatMap((plays, i) => plays[i % plays.length] ?? []);
 
-it.each(ITEMS)(
+it.each(searchCases(ITEMS, ONCE_EACH))(
   'tells the truth about $label on a $role, and about its end',
   async ({ key, role }) => {
     const play = await open();

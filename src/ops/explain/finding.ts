@@ -96,7 +96,7 @@ export interface Finding {
   readonly faults?: readonly ActiveFault[];
   /** The fault that explains it, if no active one does. */
   readonly endedFault?: ActiveFault;
-  /** It is a normal step of a start or a heal, so a console that watches does not count it as a problem. */
+  /** It is over in a moment, like a step of a start, so a console that watches does not count it as a problem. */
   readonly isPassing?: boolean;
   /** For an outage: the findings that its remedy fixes. */
   readonly causes?: readonly Finding[];

@@ -81,7 +81,9 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
 
 /** The findings for a user who watches the cluster: passing states are no problems, and one fault's cuts are one problem. */
 export function listLiveFindings(context: DiagnosisContext): readonly Finding[] {
-  const all = listFindings(context).map((finding): Finding => (finding.isPassing ? { ...finding, severity: 'info' } : finding));
+  const all = listFindings(context).map(
+    (finding): Finding => (finding.isPassing && !finding.faults?.length ? { ...finding, severity: 'info' } : finding),
+  );
   const causeOf = (finding: Finding): unknown =>
     (finding.kind === 'cut-off' || finding.kind === 'link') && finding.faults?.length === 1 ? finding.faults[0] : finding;
   return rankFindings([...Map.groupBy(all, causeOf).values()].map((group) => group.reduce(joinCuts)));

@@ -34,7 +34,7 @@ const ELECTION_MS = 10_000;
 
 /** The effects that can cause each kind of finding, and how long it may outlast them. */
 const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> = {
-  'node-down': { down: SPAWN_MS, fail: SPAWN_MS, full: SPAWN_MS, pause: 0 },
+  'node-down': { down: SPAWN_MS, fail: SPAWN_MS, full: SPAWN_MS, pause: REPORT_MS },
   unknown: { down: START_MS, fail: START_MS, pause: REPORT_MS },
   restarts: { fail: STALLS_MS, full: STALLS_MS },
   'disk-full': { full: REPORT_MS },
@@ -153,10 +153,12 @@ export function explainsElection(status: ClusterStatus, at: number, winner: Node
   return faults.some((fault) => (isNear(fault.since) || isNear(fault.until)) && canDepose(fault));
 }
 
-/** Adds what no process shows: a stalled node is paused, and one that was just started and does not answer is still loading. */
+/** Adds what no process shows: a stalled node is paused, and a silent one is down after a kill, or still loading after a start. */
 export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterStatus {
   const nodes = status.nodes.map((node): ObservedNode => {
     if (node.state !== 'up') return node;
+    const isKilled = status.faults.some((fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'));
+    if (isKilled && node.silence !== undefined) return { ...node, state: 'down', silence: undefined, unknown: undefined };
     if (findStall({ status, wall }, node.id)) return { ...node, state: 'paused', silence: undefined, unknown: undefined };
     const isSlowStart =
       node.status === null &&

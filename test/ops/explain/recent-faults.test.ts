@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../src/base/brand.ts';
 import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { listLiveFindings } from '../../../src/ops/explain/findings.ts';
+import { applyRecentFaults } from '../../../src/ops/explain/recent-faults.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
@@ -31,6 +32,7 @@ describe.each([
   ['cut-off', 'kill n2', 10_000, withSilence(HEALTHY, 'n2', 'n1')],
   ['unknown', 'kill n2', 10_000, withNode(HEALTHY, 'n2', { silence: 'it does not answer' }, null)],
   ['node-down', 'kill n2', 3_000, withNode(HEALTHY, 'n2', { state: 'down' }, {})],
+  ['node-down', 'pause n2', 2_000, withNode(HEALTHY, 'n2', { state: 'paused' }, {})],
 ])('the finding %s after %s', (kind, command, ageMs, status) => {
   const real = examine(status);
 
@@ -71,4 +73,21 @@ it('names all cuts of a ring in one problem', () => {
   const [cuts, ...others] = listLiveFindings({ status, events: [], wall: FAKE_NOW, now: 0 });
   expect(new Set(cuts?.text.match(/n\d/g)).size).toBe(5);
   expect(others).toMatchObject([{ kind: 'faults' }]);
+});
+
+it('takes a late status of a local node for no wrong clock, unless one was injected', () => {
+  const late = withNode(HEALTHY, 'n2', { seenAt: 0 }, { wallTime: FAKE_NOW - 2_000 });
+  const severityIn = (status: ClusterStatus) =>
+    listLiveFindings({ status, events: [], wall: FAKE_NOW, now: 0 }).find(({ kind }) => kind === 'clock')?.severity;
+  expect([late, { ...late, dir: null }, { ...late, faults: [faultOf('clock n2 --jump -2s')] }].map(severityIn)).toEqual([
+    'info',
+    'warn',
+    'warn',
+  ]);
+});
+
+it('shows a killed node as down while its process is still ending', () => {
+  const silent = withNode(HEALTHY, 'n2', { silence: 'it does not answer', unknown: 'its process runs' }, {});
+  const stateUnder = (command: string) => applyRecentFaults({ ...silent, faults: [faultOf(command)] }, FAKE_NOW).nodes[1]?.state;
+  expect(['kill n2', 'kill n3', 'isolate n2'].map(stateUnder)).toEqual(['down', 'up', 'up']);
 });

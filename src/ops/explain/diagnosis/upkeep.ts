@@ -30,6 +30,7 @@ const FLAPPING_LEADERS = 3;
 const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_DAYS = 30;
 const EXPIRY_ERROR_DAYS = 7;
+const LATE_STATUS_MS = 10_000;
 const MAX_CLOCK_OFFSET_MS = 1_000;
 
 const WARNING = { severity: 'warn', evidence: [] } as const;
@@ -123,6 +124,8 @@ function findClockOffsets({ now, status: cluster, wall }: DiagnosisContext, node
   const describe = (offsetMs: number): string =>
     `${(Math.abs(offsetMs) / 1_000).toFixed(1)} s ${offsetMs > 0 ? 'ahead' : 'behind'}`;
   const off = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= MAX_CLOCK_OFFSET_MS);
+  // Local nodes share this machine's clock. One that seems a little behind has sent a status that was read late.
+  const isLate = (offsetMs: number): boolean => isLocal(cluster) && offsetMs < 0 && -offsetMs < LATE_STATUS_MS;
   const firstMs = off[0]?.offsetMs ?? 0;
   if (off.length > 1 && offsets.every(({ offsetMs }) => Math.abs(offsetMs - firstMs) < MAX_CLOCK_OFFSET_MS)) {
     const text = `The clocks of the nodes agree, and that of this machine is ${describe(-firstMs)}.`;
@@ -130,6 +133,7 @@ function findClockOffsets({ now, status: cluster, wall }: DiagnosisContext, node
       {
         ...WARNING,
         kind: 'clock',
+        isPassing: isLate(firstMs),
         nodes: [],
         text,
         remedy: [byHand('synchronize the clock of this machine, or those of all nodes (NTP)')],
@@ -138,7 +142,14 @@ function findClockOffsets({ now, status: cluster, wall }: DiagnosisContext, node
   }
   return off.map(({ id, offsetMs }) => {
     const text = `The clock of ${id} is ${describe(offsetMs)}: times in its log and of its changes are off. Data and elections are not affected.`;
-    return { ...WARNING, kind: 'clock', nodes: [id], text, remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')] };
+    return {
+      ...WARNING,
+      kind: 'clock',
+      isPassing: isLate(offsetMs),
+      nodes: [id],
+      text,
+      remedy: [onMachines(cluster, [id], 'synchronize the clock (NTP)')],
+    };
   });
 }
 
