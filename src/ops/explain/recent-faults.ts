@@ -1,6 +1,7 @@
 /**
  * Decides which injected faults explain a symptom. A fault explains only what it can cause, and only on its own nodes. After its
- * end, it does so for as long as the nodes may still report that symptom. This changes the advice of a finding, never its severity.
+ * end, it does so for as long as the nodes may still report that symptom. This changes the advice of a finding. Only
+ * `hasJustSeenHeal` changes a severity.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -12,7 +13,7 @@ import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cl
 import { listVoters } from './connectivity.ts';
 import { isLocal } from './diagnosis/remedies.ts';
 import { isStarting } from './diagnosis/reports.ts';
-import { type ExplanationContext, findObservedNode } from './explanation-context.ts';
+import { type ExplanationContext, findObservedNode, isHealEvent } from './explanation-context.ts';
 import { type Finding, type FindingKind, runCommand } from './finding.ts';
 
 type Moment = Pick<ExplanationContext, 'status' | 'wall'>;
@@ -134,6 +135,12 @@ export function isReconnecting({ status, wall }: Moment, from: NodeId, to: NodeI
       isOnEnd && (effect === 'down' || effect === 'pause') && stillCounts(fault, wall, effect === 'down' ? START_MS : REPORT_MS)
     );
   });
+}
+
+/** A link that reconnects is no warning for a process that has just seen the heal. A new process has no such event, and warns. */
+export function hasJustSeenHeal({ events, wall }: Pick<ExplanationContext, 'events' | 'wall'>): boolean {
+  const heal = events.findLast(isHealEvent);
+  return heal !== undefined && wall - heal.time <= REPORT_MS;
 }
 
 /** Whether faults that began or ended just before `at` explain an election. `former` is the leader before it, if that is known. */

@@ -4,7 +4,7 @@ import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver
 import { listLiveFindings } from '../../../src/ops/explain/findings.ts';
 import { applyRecentFaults } from '../../../src/ops/explain/recent-faults.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
 const HEALTHY = { ...fakeClusterStatus(5), dir: '/demo' };
@@ -90,4 +90,16 @@ it('shows a killed node as down while its process is still ending', () => {
   const silent = withNode(HEALTHY, 'n2', { silence: 'it does not answer', unknown: 'its process runs' }, {});
   const stateUnder = (command: string) => applyRecentFaults({ ...silent, faults: [faultOf(command)] }, FAKE_NOW).nodes[1]?.state;
   expect(['kill n2', 'kill n3', 'isolate n2'].map(stateUnder)).toEqual(['down', 'up', 'up']);
+});
+
+it.each(['isolate n2', 'pause n2', 'kill n2'])('warns of a silent link unless it has just seen the heal of %s', (command) => {
+  const severities = (status: ClusterStatus, ageMs: number, hasSeenHeal: boolean) => {
+    const heal = fakeEvent(1, `healed: ${command}`, { kind: 'fault', fault: 1, time: FAKE_NOW - ageMs });
+    return examine(ended(status, command, ageMs), hasSeenHeal ? [heal] : []).map(({ severity }) => severity);
+  };
+  const silent = withSilence(HEALTHY, 'n2', 'n1');
+  expect(severities(silent, 2_400, true)).toEqual(['info']);
+  expect(severities(silent, 2_600, true)).toEqual(['warn']);
+  expect(severities(silent, 100, false)).toEqual(['warn']);
+  expect(severities(withSilence(silent, 'n4', 'n5'), 100, true)).toEqual(['warn', 'info']);
 });

@@ -12,7 +12,7 @@ import { isServing } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
-import { findFailedOperation, isOnLink, isReconnecting } from '../recent-faults.ts';
+import { findFailedOperation, hasJustSeenHeal, isOnLink, isReconnecting } from '../recent-faults.ts';
 import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts';
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
@@ -25,13 +25,11 @@ const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map((
 const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
 
 /** `explained`: nodes whose connections fail for a cause that has its own finding. */
-export function findUnreachableNodes(
-  { status: cluster, wall }: DiagnosisContext,
-  explained: readonly string[],
-): readonly Finding[] {
+export function findUnreachableNodes(context: DiagnosisContext, explained: readonly string[]): readonly Finding[] {
+  const cluster = context.status;
   if (cluster.nodes.every(({ isStopped }) => isStopped === true)) return [];
   const nodes = cluster.nodes.filter(({ id }) => !explained.includes(id));
-  return [...nodes.flatMap((node) => diagnoseNode(cluster, node) ?? []), ...findBrokenLinks(cluster, nodes, wall)];
+  return [...nodes.flatMap((node) => diagnoseNode(cluster, node) ?? []), ...findBrokenLinks(context, nodes)];
 }
 
 function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | null {
@@ -155,7 +153,8 @@ function describeMissingEntries(cluster: ClusterStatus, node: ObservedNode): rea
   return matchIndex === 0 || lag <= 0 ? [] : [`It lacks ${formatCountWithNoun(lag, 'entry', 'entries')}.`];
 }
 
-function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNode[], wall: number): readonly Finding[] {
+function findBrokenLinks(context: DiagnosisContext, candidates: readonly ObservedNode[]): readonly Finding[] {
+  const cluster = context.status;
   const nodes = candidates.filter((node) => isServing(node) && !isLoading(node));
   const all = idsOf(nodes);
   const { leader } = cluster;
@@ -164,7 +163,7 @@ function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNo
   for (const { id, status } of nodes.filter(isReporting))
     if (leader !== null && (status.role === 'pre-candidate' || status.role === 'candidate')) cuts.add(`${leader}>${id}`);
   const pairs = all.flatMap((from) => all.filter((to) => cuts.has(`${from}>${to}`)).map((to) => [from, to] as const));
-  const passing = pairs.filter(([from, to]) => isReconnecting({ status: cluster, wall }, from, to));
+  const passing = pairs.filter(([from, to]) => isReconnecting(context, from, to));
   return [
     ...describeBrokenLinks(
       cluster,
@@ -173,6 +172,7 @@ function findBrokenLinks(cluster: ClusterStatus, candidates: readonly ObservedNo
     ),
     ...describeBrokenLinks(cluster, nodes, passing).map((finding) => ({
       ...finding,
+      severity: hasJustSeenHeal(context) ? 'info' : finding.severity,
       text: `${are(finding.nodes)} reconnecting.`,
       remedy: [],
       isPassing: true,
