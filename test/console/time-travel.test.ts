@@ -291,6 +291,6 @@ it('reads the commands of a past log from the nodes, but not those of entries th
 
 it('does not recommend reading revision 0 of a recorded cluster that had no keys', async () => {
   const status = withNode(fakeClusterStatus(1), 'n1', {}, { revision: asRevision(0) });
-  const kv = clientAt({ replay: true }, { status, wall: 0 } as never, new FakeDriver(status).kv);
+  const kv = clientAt({ replay: true, wall: 0 }, { status, wall: 0 } as never, new FakeDriver(status).kv);
   await expect(kv.get('k')).rejects.toThrow(/nothing had been written yet\.$/);
 });

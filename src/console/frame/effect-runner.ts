@@ -248,7 +248,7 @@ export class EffectRunner {
       batcher.flush();
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
       finish(
-        markAsPast(result, spec, moment),
+        markAsPast(result, spec, moment, this.#deps.state().wall),
         changes && (result.toEdit ?? result.toRevert) === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
         action,
       );

@@ -25,12 +25,14 @@ export async function streamEvents(io: CliIo, driver: ClusterDriver, plain: bool
   return EXIT_ON[signal] ?? 0;
 }
 
-export function formatEventLine(event: ClusterEvent, plain: boolean): string {
-  if (plain) return eventText(event);
+export function formatEventLine(event: ClusterEvent, plain: boolean, now: number = Date.now()): string {
+  if (plain) return eventText(event, now);
   return stringifyTerminalSafeJson({ type: 'event', ...toPublishedEvent(event) });
 }
 
-function eventText(event: ClusterEvent): string {
-  const time = new Date(event.time).toISOString().slice(11, 23);
+/** Times are in UTC, so the day is that of UTC too. */
+function eventText(event: ClusterEvent, now: number): string {
+  const stamp = new Date(event.time).toISOString();
+  const time = stamp.startsWith(new Date(now).toISOString().slice(0, 10)) ? stamp.slice(11, 23) : stamp;
   return escapeForTerminal(`${time} ${(event.node ?? '--').padEnd(3)} ${event.kind.padEnd(8)} ${event.text}`);
 }

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from '../../base/brand.ts';
-import { formatClockTime } from '../../base/text/wording.ts';
+import { formatPastTime } from '../../base/text/wording.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import type { NodeProcessState } from '../../ops/cluster/driver.ts';
 import { atRevision, pastClient } from '../../ops/cluster/recording/past-keys.ts';
@@ -41,9 +41,9 @@ export function canReadKeys(state: Pick<State, 'moment' | 'replay'>): boolean {
 }
 
 /** A client that reads old revisions. Where that is impossible, its errors say what to do instead. */
-export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvClient): KvClient {
+export function clientAt(state: Pick<State, 'replay' | 'wall'>, moment: Moment, kv: KvClient): KvClient {
   const known = revisionsAt(moment);
-  const time = formatClockTime(moment.wall, false);
+  const time = formatPastTime(moment.wall, state.wall, false);
   if (known === null) return pastClient(`At ${time} no node had reported its keys yet. Go to a later time, or return to live.`);
   if (!state.replay) return atRevision(kv, known.revision);
   if (known.revision === 0) return pastClient(`A recording has no keys and values. At ${time} nothing had been written yet.`);
@@ -53,11 +53,11 @@ export function clientAt(state: Pick<State, 'replay'>, moment: Moment, kv: KvCli
 }
 
 /** Adds the displayed past moment and its revision to the result of a command that reads keys, since the values are from then. */
-export function markAsPast(result: CommandResult, spec: CommandSpec | null, moment: Moment | null): CommandResult {
+export function markAsPast(result: CommandResult, spec: CommandSpec | null, moment: Moment | null, wall: number): CommandResult {
   if (moment === null || spec?.group !== 'keys and values' || spec.effect !== 'reads' || isFailedCommandResult(result))
     return result;
   const known = revisionsAt(moment);
   if (known === null) return result;
-  const at = `at ${formatClockTime(moment.wall, false)}, revision ${known.revision}`;
+  const at = `at ${formatPastTime(moment.wall, wall, false)}, revision ${known.revision}`;
   return { ...result, trailer: result.trailer === undefined ? at : `${at}  ${result.trailer}` };
 }

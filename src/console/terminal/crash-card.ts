@@ -3,7 +3,7 @@
 import { PLATFORM } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
-import { formatClockTime } from '../../base/text/wording.ts';
+import { formatPastTime } from '../../base/text/wording.ts';
 import { clusterFlagsOf } from '../../ops/commands/advised-command.ts';
 import type { State } from '../state/state.ts';
 
@@ -20,13 +20,13 @@ export function formatCrashReport(error: unknown, state: State | null): string {
     ...(state === null
       ? []
       : [`  view ${state.view}, ${state.size.columns}x${state.size.rows}, Node ${process.versions.node}, ${PLATFORM}`]),
-    ...(events.length === 0
+    ...(state === null || events.length === 0
       ? []
       : [
           '  the last events:',
           ...events.map(
             (event) =>
-              `    ${formatClockTime(event.time)} ${escapeForTerminal(event.node ?? '--')} ${escapeForTerminal(event.text)}`,
+              `    ${formatPastTime(event.time, state.wall)} ${escapeForTerminal(event.node ?? '--')} ${escapeForTerminal(event.text)}`,
           ),
         ]),
     '',

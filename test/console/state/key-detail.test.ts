@@ -223,6 +223,17 @@ describe('a key that is open', () => {
     expect(text.split('\n').length).toBeLessThanOrEqual(rows - 5);
   });
 
+  it.each([80, 120, 200])('shows the date of each version that is not from today, in %d columns', (columns) => {
+    const versions = ['2026-03-02', '2026-01-01', '2025-03-02'].map((day, i) => ({
+      ...put('a', 3 - i),
+      origin: { index: asLogIndex(4 - i), time: asWallClockTime(Date.parse(`${day}T09:30:00`)), session: 9 },
+    }));
+    const text = shown({ ...answered(opened({ columns, rows: 40 }), versions), wall: Date.parse('2026-03-02T12:00:00') });
+    expect(text).toMatch(/v3 +09:30:00/);
+    expect(text).toMatch(/v2 +Jan 01 09:30:00/);
+    expect(text).toMatch(/v1 +Mar 02 2025 09:30:00/);
+  });
+
   it('goes from version to version', () => {
     const state = loaded();
     const older = press(state, ['j', 'j', 'j']).state;
