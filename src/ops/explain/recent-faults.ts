@@ -14,7 +14,7 @@ import { listVoters } from './connectivity.ts';
 import { isLocal } from './diagnosis/remedies.ts';
 import { isStarting } from './diagnosis/reports.ts';
 import { type ExplanationContext, findObservedNode, isHealEvent } from './explanation-context.ts';
-import { type Finding, type FindingKind, runCommand } from './finding.ts';
+import { byHand, type Finding, type FindingKind, runCommand } from './finding.ts';
 
 type Moment = Pick<ExplanationContext, 'status' | 'wall'>;
 type Effect = 'down' | 'pause' | 'link' | 'slow' | 'hang' | 'full' | 'fail' | 'rate' | 'jump';
@@ -88,7 +88,7 @@ export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const faults = finding.faults ?? listActiveCauses(moment.status, finding);
   if (faults.length > 0) return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
   const ended = findEndedCause(moment, finding);
-  if (ended === undefined) return finding;
+  if (ended === undefined) return finding.kind === 'slow-disk' ? adviseNewMeasurement(finding, moment) : finding;
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
@@ -97,6 +97,24 @@ export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   return awaitsStart(node, ended, moment.wall)
     ? { ...finding, text: `${node.id} is about to start.`, remedy: [], isPassing: true }
     : finding;
+}
+
+/** Only new syncs or a restart replace a node's old syncs. Its status does not say how old they are, so the disk may be slow too. */
+function adviseNewMeasurement(finding: Finding, { status, wall }: Moment): Finding {
+  const startedAt = wall - (status.nodes.find(({ id }) => finding.nodes.includes(id))?.status?.uptimeMs ?? 0);
+  const fault = status.endedFaults?.findLast((each) => each.until > startedAt && lingersMs(each, finding) >= 0);
+  if (fault === undefined) return finding;
+  return {
+    ...finding,
+    evidence: [
+      ...finding.evidence,
+      `With few writes, this figure can still include the syncs of an ended fault (${fault.label}).`,
+    ],
+    remedy: [
+      byHand('check again after 1,024 more writes, made one at a time'),
+      ...finding.remedy.map((step) => ({ ...step, when: 'if the syncs are still slow' })),
+    ],
+  };
 }
 
 /** Whether the last known process is the one that the fault has ended. If a later one is down, that is new trouble. */

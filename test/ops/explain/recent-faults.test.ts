@@ -103,3 +103,20 @@ it.each(['isolate n2', 'pause n2', 'kill n2'])('warns of a silent link unless it
   expect(severities(silent, 100, false)).toEqual(['warn']);
   expect(severities(withSilence(silent, 'n4', 'n5'), 100, true)).toEqual(['warn', 'info']);
 });
+
+it.each(['disk n2 --slow 80ms', 'disk n2 --hang', 'pause n2'])('advises measuring the syncs again long after %s', (command) => {
+  const sync = { p50Ms: 80, p99Ms: 155, maxMs: 160, count: 900 };
+  const idle = reporting({ sync, uptimeMs: asMillis(7_200_000) });
+  const [real] = examine(idle);
+  expect(examine(ended(idle, command, 3_600_000))).toMatchObject([
+    {
+      severity: real?.severity,
+      text: real?.text,
+      evidence: expect.arrayContaining([expect.stringContaining(command)]),
+      fix: `check again after 1,024 more writes, made one at a time; if the syncs are still slow: ${real?.fix}`,
+    },
+  ]);
+  const restarted = reporting({ sync, uptimeMs: asMillis(3_000_000) });
+  expect(examine(ended(restarted, command, 3_600_000))).toEqual([real]);
+  for (const other of [command.replace('n2', 'n3'), 'isolate n2']) expect(examine(ended(idle, other, 3_600_000))).toEqual([real]);
+});
