@@ -1,12 +1,17 @@
 /** Replays a node's log of disk operations on the simulator's disk model, which determines what data a power loss may leave. */
+import { setImmediate } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
 import {
   type DiskOperation,
   type DiskOperationRecord,
+  decodeDiskOperations,
   restoreTrailingZeros,
 } from '../../../store/node/faults/operation-records.ts';
 import type { DiskFile, ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
 import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.ts';
+
+/** A long log takes seconds, during which the console must still read keys and statuses. */
+const RECORDS_PER_TURN = 128;
 
 export interface ReplayedDisk {
   readonly disk: CrashableMemoryDisk;
@@ -14,10 +19,24 @@ export interface ReplayedDisk {
   readonly unsynced: number;
 }
 
-/** Replays all recorded disk operations of a node on a simulated disk. Throws if the records contradict each other. */
-export function replayDiskOperations(records: readonly DiskOperationRecord[]): ReplayedDisk {
+export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperationRecord[]> {
+  const all: DiskOperationRecord[] = [];
+  for (let rest = log; ; ) {
+    const { records, endBytes } = decodeDiskOperations(rest, RECORDS_PER_TURN);
+    if (records.length === 0) return all;
+    all.push(...records);
+    rest = rest.subarray(endBytes);
+    await setImmediate();
+  }
+}
+
+/** Replays all recorded disk operations of a node on a simulated disk. Rejects if the records contradict each other. */
+export async function replayDiskOperations(records: readonly DiskOperationRecord[]): Promise<ReplayedDisk> {
   const replay = new Replay(finishedSyncs(records));
-  for (const record of records) replay.step(record);
+  for (const [i, record] of records.entries()) {
+    replay.step(record);
+    if ((i + 1) % RECORDS_PER_TURN === 0) await setImmediate();
+  }
   return { disk: replay.disk, unsynced: replay.unsynced };
 }
 

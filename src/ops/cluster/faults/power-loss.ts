@@ -4,16 +4,15 @@ import { dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { removeFolder, rename } from '../../../base/file-system.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import { decodeDiskOperations } from '../../../store/node/faults/operation-records.ts';
 import { clusterFilePaths } from '../files/directory.ts';
-import { replayDiskOperations } from './operation-replay.ts';
+import { decodeInTurns, replayDiskOperations } from './operation-replay.ts';
 
 /**
  * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides which other changes
  * survive, torn at sector boundaries. Rejects with a ClusterError if the node has no log of disk operations.
  */
 export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<void> {
-  const { disk } = replayDiskOperations(decodeDiskOperations(await readDiskOperationLog(dir, id)).records);
+  const { disk } = await replayDiskOperations(await decodeInTurns(await readDiskOperationLog(dir, id)));
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);
   const draft = `${data}.kept`;

@@ -51,13 +51,16 @@ export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NO
 }
 
 /** Returns the complete records and where they end. If the process was killed, a partial record may follow. */
-export function decodeDiskOperations(log: Buffer): {
+export function decodeDiskOperations(
+  log: Buffer,
+  maxRecords: number = Number.POSITIVE_INFINITY,
+): {
   readonly records: readonly DiskOperationRecord[];
   readonly endBytes: number;
 } {
   const records: DiskOperationRecord[] = [];
   let at = 0;
-  while (at + HEAD_BYTES <= log.length) {
+  while (records.length < maxRecords && at + HEAD_BYTES <= log.length) {
     const bytesAt = at + HEAD_BYTES + log.readUInt32LE(at);
     const end = bytesAt + log.readUInt32LE(at + 4);
     if (end > log.length) break;

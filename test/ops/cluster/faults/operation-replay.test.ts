@@ -29,8 +29,8 @@ const CREATED = [
 ] as const;
 
 describe('the replay of a power loss', () => {
-  it('keeps synced data, whatever happens to the rest', () => {
-    const { disk, unsynced } = replayDiskOperations(
+  it('keeps synced data, whatever happens to the rest', async () => {
+    const { disk, unsynced } = await replayDiskOperations(
       records(...CREATED, write(0, 'kept'), { op: 'sync', file: 1, id: 2 }, { op: 'synced', id: 2 }, write(4, 'lost')),
     );
     expect(unsynced).toBe(1);
@@ -40,18 +40,18 @@ describe('the replay of a power loss', () => {
     expect(kept(1)).toBe('keptlost');
   });
 
-  it('does not count an unfinished sync, nor writes that came after a sync began', () => {
-    const begun = replayDiskOperations(records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }));
+  it('does not count an unfinished sync, nor writes that came after a sync began', async () => {
+    const begun = await replayDiskOperations(records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }));
     expect(begun.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
-    const overtaken = replayDiskOperations(
+    const overtaken = await replayDiskOperations(
       records(...CREATED, { op: 'sync', file: 1, id: 2 }, write(0, 'lost'), { op: 'synced', id: 2 }),
     );
     expect(overtaken.unsynced).toBe(1);
     expect(overtaken.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
   });
 
-  it('does not confuse syncs of different processes that have the same id', () => {
-    const replayed = replayDiskOperations(
+  it('does not confuse syncs of different processes that have the same id', async () => {
+    const replayed = await replayDiskOperations(
       records(
         ...CREATED,
         write(0, 'lost'),
@@ -65,8 +65,8 @@ describe('the replay of a power loss', () => {
     expect(replayed.unsynced).toBe(1);
   });
 
-  it('loses a name that was never synced, and keeps the initial files', () => {
-    const { disk } = replayDiskOperations(
+  it('loses a name that was never synced, and keeps the initial files', async () => {
+    const { disk } = await replayDiskOperations(
       records(
         [{ op: 'found', path: 'meta', size: 6 }, 'meta'],
         { op: 'start' },
@@ -80,8 +80,8 @@ describe('the replay of a power loss', () => {
     expect(disk.peek('/meta').toString()).toBe('meta\0\0');
   });
 
-  it('refuses a log that leaves its directory', () => {
-    expect(() => replayDiskOperations(records({ op: 'makeDir', path: '../..' }))).toThrow(/stays in its directory/);
+  it('refuses a log that leaves its directory', async () => {
+    await expect(replayDiskOperations(records({ op: 'makeDir', path: '../..' }))).rejects.toThrow(/stays in its directory/);
   });
 });
 
@@ -126,15 +126,15 @@ function live(disk: CrashableMemoryDisk, log: MemoryLog, world: LogWorld, random
 }
 
 describe('a log of entries', () => {
-  it('has all that was acknowledged after a replayed power loss, whenever the process was killed', () => {
+  it('has all that was acknowledged after a replayed power loss, whenever the process was killed', async () => {
     let cut = 0;
-    fc.assert(
-      fc.property(fc.integer(), fc.integer({ min: 20, max: 150 }), (seed, steps) => {
+    await fc.assert(
+      fc.asyncProperty(fc.integer(), fc.integer({ min: 20, max: 150 }), async (seed, steps) => {
         const random = createSeededRandom(seed);
         const [disk, log, world] = [new CrashableMemoryDisk(random.fork('order')), new MemoryLog(), new LogWorld()];
         disk.crashAt = steps;
         live(disk, log, world, random);
-        const after = replayDiskOperations(log.records).disk.afterPowerLoss(random);
+        const after = (await replayDiskOperations(log.records)).disk.afterPowerLoss(random);
         const moved = new CrashableMemoryDisk();
         for (const path of after.paths()) moved.put(`${DIR}${path}`, after.peek(path));
         const { error, recovered } = openOn(moved);
