@@ -17,7 +17,7 @@
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
 import { DeletedRanges } from './deleted-ranges.ts';
-import { KvHistory, type ReadonlyRevisionHistory } from './history.ts';
+import { KvHistory, type ReadonlyRevisionHistory, type RevisionHistoryLimits } from './history.ts';
 import type { EndedLease } from './lease-table.ts';
 import type { KvMachine } from './machine.ts';
 import { keyOfRecord, type PackedChange } from './memory/packed-changes.ts';
@@ -185,9 +185,15 @@ export class HistoryRestorer {
   #history: KvHistory | null = null;
   readonly #endedLeases: EndedLease[] = [];
   readonly #deletedRanges = new DeletedRanges(0);
+  readonly #limits: RevisionHistoryLimits | undefined;
   readonly #lastWritten = new Map<string, ValueBytes>();
   /** Whether the ranges reach up to the next start. */
   #hasDeletedRanges = false;
+
+  /** With `limits`, a longer history is shortened as it is read, so that it never takes its full memory. */
+  constructor(limits?: RevisionHistoryLimits) {
+    this.#limits = limits;
+  }
 
   /** Throws a RangeError for a chunk that `HistoryEncoder` did not write. */
   add(chunk: Buffer): void {
@@ -200,6 +206,7 @@ export class HistoryRestorer {
         const record = fields.sized();
         const values = kind & HAS_VALUES ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized()) : undefined;
         this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
+        if (this.#limits !== undefined && (kind & HAS_MORE) === 0) this.#history.limit(this.#limits);
       } else throw new RangeError(`unexpected record of kind ${kind}`);
     }
   }

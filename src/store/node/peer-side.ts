@@ -3,7 +3,6 @@ import { sleep } from '../../base/clock.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { FaultyTransport } from '../fault/faulty-transport.ts';
-import { historyLimitsFor } from '../kv/history.ts';
 import { type AuthenticatedCaller, SUCCESSOR_HEADER } from '../net/handshake-authenticator.ts';
 import type { HeartbeatRepeater } from '../net/peers/heartbeat-repeater.ts';
 import { PeerTransport } from '../net/peers/peer-transport.ts';
@@ -20,6 +19,7 @@ import { describeStateDivergence } from '../replica/state-comparison.ts';
 import type { DropReason } from '../replica/trace.ts';
 import { StorageError } from '../storage/storage-error.ts';
 import { initialMembership } from './config/config.ts';
+import { historyLimitsOf } from './config/history-limits.ts';
 import { readDivergenceFile } from './data/divergence-file.ts';
 import { encodeFeatures, readFeatures } from './data/features-file.ts';
 import { hasFirstStartMark } from './data/first-start-mark.ts';
@@ -118,7 +118,7 @@ export class PeerSide {
       onSwitch: hooks.onSwitch,
       onFatal: hooks.onFatal,
     });
-    // The replica may shorten the loaded history. That memory counts as free only if the monitor has seen it in use.
+    // Loading may have dropped a part of the history. That memory counts as free only if the monitor has seen it in use.
     memory.uses(0);
     this.replica = this.#createReplica(random, recovered);
     this.#trimmer = createMemoryTrimmer(config, memory, log, clock, this.replica);
@@ -279,7 +279,7 @@ export class PeerSide {
     const { files, probe, randomHex } = host;
     const divergence = readDivergenceFile(files, loaded.dataDir);
     if (divergence !== null) log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
-    const { electionMs = LIMITS.electionMs, historyChanges = config.etcdApi && LIMITS.etcdHistoryChanges } = config;
+    const { electionMs = LIMITS.electionMs } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
     const options: ReplicaOptions = {
       id: this.#context.id,
@@ -295,7 +295,7 @@ export class PeerSide {
         config.snapshotEntries === undefined
           ? staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length)
           : frequentSnapshotPolicy(config.snapshotEntries),
-      ...(historyChanges === undefined ? {} : { historyLimits: historyLimitsFor(historyChanges) }),
+      historyLimits: historyLimitsOf(config),
       refusesGrowth: (dataBytes) => {
         this.#trimmer.check();
         return this.growth.refuses(dataBytes);

@@ -1,4 +1,5 @@
 import { LIMITS } from '../../base/limits.ts';
+import type { RevisionHistoryLimits } from '../kv/history.ts';
 import type { ClientSessionLimits } from '../kv/session-table.ts';
 import type { Disk } from './disk.ts';
 import { DiskFullRetry, type RetryDelayScheduler } from './disk-full-retry.ts';
@@ -25,6 +26,8 @@ export interface DirectoryOptions {
   /** Called after each sync of the log, with its duration. */
   readonly onSync?: (milliseconds: number) => void;
   readonly sessionLimits?: ClientSessionLimits;
+  /** Default: the whole stored history is loaded. */
+  readonly historyLimits?: RevisionHistoryLimits;
   /** Number of log entries before the newest snapshot that are read, for followers that lag a little. */
   readonly tailEntries?: number;
 }
@@ -46,6 +49,7 @@ export function createContext(disk: Disk, dir: string, identity: StorageOwner, o
     onProgress: options.onProgress ?? (() => {}),
     onSync: options.onSync,
     sessionLimits: options.sessionLimits,
+    historyLimits: options.historyLimits,
     tailEntries: options.tailEntries ?? LIMITS.logTailKept,
   };
 }

@@ -26,3 +26,13 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
   machine.limitHistory(undefined, 0);
   expect(history.bytes).toBe(0);
 });
+
+it('a history is shortened to its limits as it is read', () => {
+  const machine = new KvMachine();
+  for (let index = 1; index <= 30; index += 1)
+    machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }));
+  const [encoder, restorer] = [new HistoryEncoder(machine, 512), new HistoryRestorer({ changes: 10, units: 1_000 })];
+  for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
+  restorer.finish(machine);
+  expect(machine.getAt('k', machine.compactedBelow)?.value).toBe('20');
+});

@@ -11,6 +11,7 @@ import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../storage/open-log-store.ts';
 import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
+import { historyLimitsOf } from '../config/history-limits.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { NodeFaultInjector } from '../faults/fault-injector.ts';
 import type { ClaimedFolder, NodeHost } from '../host.ts';
@@ -97,6 +98,7 @@ export async function openNodeStorage(
       ...(maxFileBytes === null ? {} : { limits: segmentSizesWithin(maxFileBytes) }),
       reserveBytes: RESERVE_BYTES,
       probesRoom: true,
+      historyLimits: historyLimitsOf(config),
       onProgress,
       onSync: (milliseconds: number) => onSync(milliseconds),
     };

@@ -62,10 +62,10 @@ export function* loadNewestSnapshot(context: DirectoryContext): Procedure<Snapsh
 }
 
 function readHistory(context: DirectoryContext, snapshotName: string, machine: KvMachine): Procedure<HistoryOutcome> {
-  const { disk, snapDir, identity, onProgress } = context;
+  const { disk, historyLimits, snapDir, identity, onProgress } = context;
   const path = `${snapDir}/${historyFileName(snapshotName)}`;
   const report = (readBytes: number): void => onProgress({ reading: 'snapshot', file: path, readBytes });
-  const options = { disk, path, clusterId: identity.clusterId, onProgress: report };
+  const options = { disk, path, clusterId: identity.clusterId, onProgress: report, historyLimits };
   return wait((done) => loadHistory(options, machine, (outcome) => done(null, outcome)));
 }
 

@@ -1,5 +1,6 @@
 /** The file beside a snapshot that holds its history. The snapshot is valid without it (docs/decisions/0018-history-files.md). */
 import { toError } from '../../../base/cluster-error.ts';
+import type { RevisionHistoryLimits } from '../../kv/history.ts';
 import { HistoryRestorer } from '../../kv/history-records.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import type { StoredSnapshot } from '../../raft/stored-state.ts';
@@ -22,11 +23,11 @@ export const stateBytesOf = ({ sizeBytes, historyBytes = 0 }: SentSnapshot): num
 
 /** Reads a history file into `machine`, which was restored from its snapshot. After an error the machine is unchanged. */
 export function loadHistory(
-  options: Omit<SnapshotLoadOptions, 'restores' | 'onChunk'>,
+  options: Omit<SnapshotLoadOptions, 'restores' | 'onChunk'> & { readonly historyLimits?: RevisionHistoryLimits | undefined },
   machine: KvMachine,
   done: (history: HistoryOutcome) => void,
 ): void {
-  const restorer = new HistoryRestorer();
+  const restorer = new HistoryRestorer(options.historyLimits);
   // The checksums find damage, and nothing identifies this file by its SHA-256, which would add a fifth to the time.
   const reading = { ...options, restores: false, checksHash: false, onChunk: (chunk: Buffer) => restorer.add(chunk) };
   readVerifiedSnapshotFile(reading, (error, loaded) => {

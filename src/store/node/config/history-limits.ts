@@ -1,0 +1,7 @@
+import { LIMITS } from '../../../base/limits.ts';
+import { historyLimitsFor, type RevisionHistoryLimits } from '../../kv/history.ts';
+import type { NodeConfig } from './config.ts';
+
+export function historyLimitsOf({ etcdApi, historyChanges }: NodeConfig): RevisionHistoryLimits {
+  return historyLimitsFor(historyChanges ?? (etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges));
+}
