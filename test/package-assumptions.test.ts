@@ -1,4 +1,4 @@
-/** What decision 25 assumes of Ink and `ws` beyond their documentation. An update that breaks either assumption fails here. */
+/** What decision 26 assumes of Ink and `ws` beyond their documentation. An update that breaks either assumption fails here. */
 import { on, once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { renderToString } from 'ink';

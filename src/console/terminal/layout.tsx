@@ -55,7 +55,7 @@ export const Footer = ({ lines }: PartProps): ReactElement => (
 /**
  * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. The rows already have
  * their size, so Ink lays out one blank for each row, and gets the rows as their transform. That halves the cost of a frame.
- * Ink does not document a transform that widens its text: see decision 25.
+ * Ink does not document a transform that widens its text: see decision 26.
  */
 const Rows = memo(({ lines }: PartProps): ReactNode => {
   const areTooWide = useContext(AreRowsTooWide);

@@ -139,7 +139,7 @@ export class FrameWriter {
 
 /**
  * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is much of the cost
- * of a small response. Without compression it queues nothing itself, so the order of frames is kept (decision 25).
+ * of a small response. Without compression it queues nothing itself, so the order of frames is kept (decision 26).
  */
 function encodeSmallFrames(texts: readonly string[]): Buffer {
   const frames = texts.map((text) => ({ text, bytes: Buffer.byteLength(text) }));
