@@ -98,6 +98,7 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[], hasLabels: 
     healthcheck:
       test: ${yaml(['CMD', 'node', '-e', probe])}
       interval: 10s
-      start_period: 1m
+      # A node is healthy only once it has loaded its data and caught up.
+      start_period: 15m
 `;
 }

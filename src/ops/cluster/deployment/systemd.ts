@@ -29,6 +29,8 @@ NotifyAccess=all
 User=raftkv
 Group=raftkv
 Environment=NODE_ENV=production
+# Half of the threads may look up names, so up to four silent names delay no other.
+Environment=UV_THREADPOOL_SIZE=10
 ExecStart=${program} ${NODE_ARGUMENTS}
 ExecReload=/bin/kill -HUP $MAINPID
 # A large store takes minutes to load.
