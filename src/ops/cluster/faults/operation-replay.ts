@@ -1,6 +1,7 @@
 /** Replays a node's log of disk operations on the simulator's disk model, which determines what data a power loss may leave. */
-import { setImmediate } from 'node:timers/promises';
+
 import { assert } from '../../../base/assert.ts';
+import { realClock } from '../../../base/clock.ts';
 import {
   type DiskOperation,
   type DiskOperationRecord,
@@ -26,7 +27,7 @@ export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperation
     if (records.length === 0) return all;
     all.push(...records);
     rest = rest.subarray(endBytes);
-    await setImmediate();
+    await new Promise<void>((resolve) => realClock.nextTurn(resolve));
   }
 }
 
@@ -35,7 +36,7 @@ export async function replayDiskOperations(records: readonly DiskOperationRecord
   const replay = new Replay(finishedSyncs(records));
   for (const [i, record] of records.entries()) {
     replay.step(record);
-    if ((i + 1) % RECORDS_PER_TURN === 0) await setImmediate();
+    if ((i + 1) % RECORDS_PER_TURN === 0) await new Promise<void>((resolve) => realClock.nextTurn(resolve));
   }
   return { disk: replay.disk, unsynced: replay.unsynced };
 }
