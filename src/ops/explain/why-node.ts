@@ -67,7 +67,11 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
       : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
   if (node.unknown !== undefined) return [`${node.id}: ${stopped}.`];
   const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it continues where it left off';
-  return [`${node.id}: ${stopped}.`, `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`];
+  const successor =
+    leader !== null && leader.id !== node.id && node.status?.role === 'leader'
+      ? [`${leader.id} leads now. To see how it won, run: why leader`]
+      : [];
+  return [`${node.id}: ${stopped}.`, `When it ${node.silence === undefined ? 'runs' : 'answers'} again, ${lacks}.`, ...successor];
 }
 
 function whyRole(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {

@@ -168,6 +168,12 @@ describe('why a node', () => {
     for (const part of parts) expect(text).toContain(part);
   });
 
+  it('that has died as the leader, with its successor', () => {
+    const died = (as: 'leader' | 'follower') => withNode(fakeClusterStatus(3), 'n2', { state: 'down' }, { role: as });
+    expect(ask('n2', died('leader'))).toContain('n1 leads now. To see how it won, run: why leader');
+    expect(ask('n2', died('follower'))).not.toContain('why leader');
+  });
+
   it('that is behind, with the reason', () => {
     const long = Array.from({ length: 40 }, () => 1);
     const led = withNode(fakeClusterStatus(3, long), 'n1', {}, { peers: [fakePeer('n2', 20), fakePeer('n3', 40)] });
