@@ -13,6 +13,8 @@ export interface Stroke {
   readonly gapMs: number;
   readonly isRepeat: boolean;
   readonly isHeld: boolean;
+  /** Whether it is a letter that arrived before a confirmed change had finished. */
+  readonly followsChange: boolean;
   readonly notBefore: number;
 }
 
@@ -32,10 +34,12 @@ export const strokes = slot<Strokes>({ current: null, waiting: [], dueAt: null, 
 /** Keys that are closer together were pasted into a terminal that does not mark pasted text. */
 const MIN_GAP_MS = 30;
 
-/** Whether the current key is `y` or `n`, straight after the letter that asked. */
+/** Whether the current key is `y`, `n` or Enter, straight after the letter that asked. */
 export function isDirectAnswer(state: State): boolean {
   const { current, hasAsked } = strokes.get(state);
-  return hasAsked && current !== null && !current.isRepeat && !isInField(state) && /^[yn]$/i.test(keyName(current.key) ?? '');
+  return (
+    hasAsked && current !== null && !current.isRepeat && !isInField(state) && /^(?:y|n|enter)$/i.test(keyName(current.key) ?? '')
+  );
 }
 
 /** False if the current key is held down, or was pasted outside a field. */

@@ -39,6 +39,21 @@ describe.each(['optional', 'required'])('with the colon %s', (colon) => {
     expect([await listChanges(player), player.state.overlay]).toEqual([['deleted a', 'deleted b', 'deleted c'], null]);
   });
 
+  it.each([100, 150, 450])('deletes three keys with x Enter at %i ms a key', async (gapMs) => {
+    const player = await open('keys', 20);
+    await player.press(gapMs, 'x', 'enter', 'x', 'enter', 'x', 'enter');
+    expect([await listChanges(player), player.state.overlay]).toEqual([['deleted a', 'deleted b', 'deleted c'], null]);
+  });
+
+  it.each(['enter', 'y'])('keeps an x that follows %s while the deletion is still running', async (answer) => {
+    const player = await open('keys', 100);
+    for (let round = 0; round < 2; round += 1) {
+      await player.press(80, 'x');
+      await player.press(600, answer);
+    }
+    expect(await listChanges(player)).toEqual(['deleted a', 'deleted b']);
+  });
+
   describe.each([
     [100, 40],
     [100, 150],
