@@ -74,7 +74,7 @@ function createMachine(isRunning: boolean) {
 
 describe.runIf(process.platform === 'linux')('install.sh', () => {
   it.each([
-    ['updates a running node', true, /^Updated/],
+    ['updates a running node', true, /^Updated.* Its settings apply after/],
     ['installs restored data', false, /^Started/],
   ])('leaves whole files if the power fails while it %s, and finishes when it runs again', async (_, isRunning, success) => {
     const settings = SECRETS.map((name) => `etc/raftkv/${name}`);
