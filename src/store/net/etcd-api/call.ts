@@ -20,6 +20,21 @@ export interface Call {
   readonly isCancelled: () => boolean;
   /** The listener runs when the call is cancelled or has been answered. */
   readonly onClose: (listener: () => void) => void;
+  /** Runs when the call, or a message of its stream, is counted for its client. */
+  readonly onCount?: () => void;
+}
+
+/** What a port knows about a call, even if it fails before it reaches the API. `link` is set once the caller is known. */
+export interface Exchange {
+  link: ClientLink | null;
+  isCounted: boolean;
+}
+
+/** A call that was refused before the API counted it still counts as a call. */
+export function countError({ link, isCounted }: Exchange): void {
+  if (link === null) return;
+  if (!isCounted) link.counters.calls += 1;
+  link.counters.errors += 1;
 }
 
 export type StreamMethod = 'Watch' | 'LeaseKeepAlive' | 'Observe';

@@ -5,12 +5,11 @@ import { LIMITS } from '../../../base/limits.ts';
 import { METHODS } from '../../etcd-proto/generated/methods.ts';
 import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } from '../../etcd-proto/json.ts';
 import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
-import type { ClientLink } from '../clients/client-link.ts';
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import type { EtcdApi } from './api.ts';
-import { type Call, expiryOf, isStream, type StreamMethod } from './call.ts';
+import { type Call, countError, type Exchange, expiryOf, isStream, type StreamMethod } from './call.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from './cluster.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { CODES, cancelledError, type EtcdError, etcdError, ownError } from './errors.ts';
@@ -44,18 +43,13 @@ export interface GatewayParts {
   readonly isStopping: () => boolean;
 }
 
-/** `link` is set once the caller is known. */
-interface Exchange {
-  link: ClientLink | null;
-}
-
 export async function serveGateway(
   parts: GatewayParts,
   connection: EtcdConnection,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const exchange: Exchange = { link: null };
+  const exchange: Exchange = { link: null, isCounted: false };
   let isAnswered = false;
   const reply = (bytes: number, write: () => void): void => {
     if (isAnswered) return;
@@ -89,7 +83,7 @@ export async function serveGateway(
     else if (!isAnswered) sendHttpPage(response, answer);
   } catch (error) {
     if (response.destroyed) return;
-    if (exchange.link !== null) exchange.link.counters.errors += 1;
+    countError(exchange);
     fail(error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error));
   }
   // The rest of the body is dropped, so that the client can finish sending and read the response.
@@ -137,6 +131,9 @@ async function route(
     needsLeader: hasLeader === 'true',
     isCancelled: () => !connection.isOpen,
     onClose: (listener) => response.once('close', listener),
+    onCount: () => {
+      exchange.isCounted = true;
+    },
   };
   if (isStream(method)) return serveStream(api, method, call, request, response);
   const { body, reservation } = await readReserved(budget, connection, request);

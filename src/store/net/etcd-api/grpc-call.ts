@@ -24,6 +24,7 @@ export class GrpcCall {
   readonly headers: IncomingHttpHeaders;
   /** Set once the caller is known. All that is sent from then on passes through it. */
   link: ClientLink | null = null;
+  isCounted = false;
   /** The start of a message that is not complete yet, and how many bytes it needs. */
   #chunks: Buffer[] = [];
   #bytes = 0;

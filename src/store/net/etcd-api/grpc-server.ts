@@ -10,7 +10,7 @@ import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../..
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import { noteClientWork } from '../long-turn.ts';
 import type { EtcdApi } from './api.ts';
-import { type Call, expiryOf, isStream, type StreamMethod, waitsForTurn } from './call.ts';
+import { type Call, countError, expiryOf, isStream, type StreamMethod, waitsForTurn } from './call.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -52,7 +52,7 @@ export class GrpcServer {
       if (session.refusesStream(stream)) return;
       const call = new GrpcCall(stream, headers);
       this.#respond(call, connection, session).catch((error) => {
-        if (call.link !== null && call.isOpen) call.link.counters.errors += 1;
+        if (call.isOpen) countError(call);
         call.end(this.#api.explain(error));
       });
       if (connection.isAdmitted) return;
@@ -143,6 +143,9 @@ function contextOf(call: GrpcCall, connection: EtcdConnection, clock: Call['cloc
     needsLeader: first('hasleader') === 'true',
     isCancelled: () => !call.isOpen,
     onClose: (listener) => call.onClose(listener),
+    onCount: () => {
+      call.isCounted = true;
+    },
   };
 }
 

@@ -4,11 +4,13 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { LIMITS } from '../../../../src/base/limits.ts';
 import { type ClientFaultEffect, LOST_REPLIES_FOLDER } from '../../../../src/store/fault/plan.ts';
 import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../../../src/store/net/clients/client-name.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
+import { Replica } from '../../../../src/store/replica/replica.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 
 const nodes = new EtcdNodes();
@@ -227,4 +229,19 @@ it('does not count a redirect to the leader as an error', async () => {
   await expect(socket.request('kv.put', { key: 'k', value: 'v', forward: false })).rejects.toMatchObject({ kind: 'NOT_LEADER' });
   const { clients } = Object(await nodes.own(1, 'node.clients', {}));
   expect(clients).toContainEqual(expect.objectContaining({ name: 'redirected', calls: 1, errors: 0 }));
+});
+
+it('counts a call of etcd that is refused before it runs as one call and one error', async () => {
+  const etcd = grpc(1, 'refused');
+  const refusal = vi.spyOn(Replica.prototype, 'isLagging', 'get').mockReturnValue(true);
+  onTestFinished(() => refusal.mockRestore());
+  await expect(etcd.call('Put', { key: bytes('k') })).rejects.toThrow();
+  expect((await post(1, 'refused', 'kv/put', { key: btoa('k') })).status).toBe(503);
+  refusal.mockRestore();
+  await expect(etcd.call('Put', { key: bytes('k'), value: Buffer.alloc(LIMITS.recordBytes) })).rejects.toThrow();
+  for (const path of ['kv/put', 'lease/keepalive']) await (await post(1, 'refused', path, { key: 1, ID: 'x' })).text();
+  // This one fails after it has been counted.
+  expect((await post(1, 'refused', 'lease/revoke', { ID: 78 })).ok).toBe(false);
+  const { clients } = Object(await nodes.own(1, 'node.clients', {}));
+  expect(clients.find(({ name }: { name: string }) => name === 'refused')).toMatchObject({ calls: 6, errors: 6 });
 });
