@@ -11,9 +11,11 @@ import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
+const WRONG_PATH_ADVICE = 'A local node has its folder in that of its cluster; to list those: raftkv-tui ls';
+
 /** Inspects a stopped node's disk and prints what is on it. Resolves with exit code 5 if anything is damaged, else 0. */
 export async function runInspectCommand({ io, globals, args, flags }: CliCommandInvocation<'inspect'>): Promise<number> {
-  const data = await readStoppedNodeData(args[0] ?? '.');
+  const data = await readStoppedNodeData(args[0] ?? '.', WRONG_PATH_ADVICE);
   const newest = newestEntries(data, flags.entries);
   await printLinesOrJson(io, globals, toLines(data, newest), toJson(data, newest));
   return data.damage.length === 0 ? 0 : 5;

@@ -11,9 +11,9 @@ export class NodeStillRunningError extends ClusterError {
   override readonly name = 'NodeStillRunningError';
 }
 
-/** Rejects with a NodeStillRunningError if the node runs, or with a ClusterError if `dir` does not exist. */
-export async function readStoppedNodeData(dir: string): Promise<DataDirectoryInspection> {
-  const data = dataDirIn(resolve(dir));
+/** Rejects with a NodeStillRunningError if the node runs, or with a ClusterError that ends in `advice` if `dir` does not exist. */
+export async function readStoppedNodeData(dir: string, advice = ''): Promise<DataDirectoryInspection> {
+  const data = dataDirIn(resolve(dir), advice);
   await assertStopped(data);
   const found = await new Promise<DataDirectoryInspection>((resolved, reject) => {
     inspectDataDirectory(readOnlyNodeFsDisk, data, (...[error, value]) => (error === null ? resolved(value) : reject(error)));
@@ -24,12 +24,9 @@ export async function readStoppedNodeData(dir: string): Promise<DataDirectoryIns
 }
 
 /** Returns the data folder for `dir`, which is either a data folder itself or a node's folder that contains `data`. */
-function dataDirIn(dir: string): string {
+function dataDirIn(dir: string, advice: string): string {
   const isThere = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
-  if (!isThere(dir))
-    throw new ClusterError(
-      `There is no folder ${dir}. A local node has its folder in that of its cluster; to list those: raftkv-tui ls`,
-    );
+  if (!isThere(dir)) throw new ClusterError(`There is no folder ${dir}. ${advice}`.trimEnd());
   const isData = [...HARD_STATE_FILE_NAMES, 'wal'].some((name) => isThere(join(dir, name)));
   return !isData && isThere(join(dir, 'data')) ? join(dir, 'data') : dir;
 }

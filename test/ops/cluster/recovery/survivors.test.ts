@@ -139,3 +139,8 @@ describe('the data of a stopped node', () => {
     expect(await readStoppedNodeData(dir)).toMatchObject({ isWhole: false, hardState: null, last: { index: 4 } });
   });
 });
+
+it('reports a missing folder without the advice for a mistyped path', async () => {
+  const { nodes } = await plan(3, { n1: [1] });
+  expect(nodes[1]?.problem).toBe(`There is no folder ${join(home, 'n2')}.`);
+});
