@@ -4,6 +4,8 @@
  * `window`: the senders keep the protocol's window of calls, as the client library does. `overload`: only TCP holds them back.
  * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 3 when a bound does not hold.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asNodeId } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
@@ -14,6 +16,7 @@ import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { BROKEN_BOUND_EXIT_CODE, record } from '../samples.ts';
 import { Flood, type FloodCounts } from './flood.ts';
+import { type Readiness, watchReadiness } from './readiness.ts';
 import { processorSeconds, Watch } from './watch.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -29,6 +32,7 @@ const times = Number(values.times);
 const valueBytes = Number(values['value-size']);
 const NAME = 'overload';
 const MIB = 1_048_576;
+const CATCH_UP_SECONDS = 60;
 const DEAF = 32;
 const DEAF_ASKING = 4;
 const WARM_UP = { puts: 1_000_000, maxSeconds: 90 };
@@ -46,6 +50,12 @@ let broken = 0;
 function bound(what: string, figure: string, holds: boolean): void {
   if (!holds) broken += 1;
   console.log(`| ${what} | ${figure} | ${holds ? 'holds' : 'BROKEN'} |`);
+}
+
+function boundReadiness(load: string, { probes, failures }: Readiness): void {
+  record(`${load}: failed probes of /readyz`, failures.length, '');
+  const first = failures.length === 0 ? '' : `, first ${failures[0]}`;
+  bound('failed probes of /readyz', `${failures.length} of ${probes}${first}`, failures.length === 0);
 }
 
 const mib = (bytes: number): string => `${(bytes / MIB).toFixed(0)} MiB`;
@@ -93,6 +103,7 @@ async function overload(senders: string, window?: number): Promise<void> {
   const watch = new Watch(client, pids);
   const flood = new Flood(valueBytes, window);
   await flood.open(urlOf(await watch.leader()), token, connections);
+  const stopProbes = watchReadiness(file.nodes);
   await flood.saturate(16, 2);
   const from = flood.counts;
   const spent = usage();
@@ -111,6 +122,7 @@ async function overload(senders: string, window?: number): Promise<void> {
   const [recovered, answered] = await Promise.all([recovery(), flood.settled(20_000)]);
   flood.close();
   await watch.stop();
+  const readiness = await stopProbes();
   const { elections, maxBytes, quietMs } = watch.worst;
   const goodput = pressed.accepted / seconds;
   const answers = pressed.accepted + pressed.overloaded + pressed.otherErrors;
@@ -141,6 +153,7 @@ async function overload(senders: string, window?: number): Promise<void> {
   );
   bound('refused or held back', `${pressed.overloaded + pressed.heldBack}`, pressed.overloaded + pressed.heldBack > 0);
   bound('elections', `${elections}`, elections === 0);
+  boundReadiness(senders, readiness);
   bound('longest silence that a follower told of', `${quietMs} ms`, quietMs < 500);
   for (const [id, bytes] of Object.entries(maxBytes)) {
     const grown = bytes - (memory[id] ?? 0);
@@ -178,16 +191,23 @@ async function stoppedFollower(): Promise<void> {
   const memory = watch.resident()[leader] ?? 0;
   const before = flood.counts;
   watch.start();
+  const stopProbes = watchReadiness(file.nodes.filter(({ id }) => id !== victim));
   await pauseNode(dir, victim);
   await flood.saturate(4, seconds);
   const accepted = (flood.counts.accepted - before.accepted) / seconds;
   const { elections, maxBytes, queuedBytes } = watch.worst;
   await watch.stop();
+  const readiness = await stopProbes();
   await resumeNode(dir, victim);
   flood.close();
+  // The next load must not count this node's catch-up.
+  const { commitIndex } = await client.status(asNodeId(leader));
+  const hasCaughtUp = async (): Promise<boolean> => (await client.status(asNodeId(victim))).appliedIndex >= commitIndex;
+  for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1) await sleep(1_000);
   console.log(`\n| ${victim} stands still for ${seconds} s | figure | |\n|---|---|---|`);
   bound('puts/s meanwhile', accepted.toFixed(0), accepted > 0);
   bound('elections', `${elections}`, elections === 0);
+  boundReadiness('a paused follower', readiness);
   bound('most bytes that wait for one peer', mib(queuedBytes), queuedBytes <= 16 * MIB);
   const grown = (maxBytes[leader] ?? 0) - memory;
   bound('memory of the leader, the log included', `+${mib(grown)}`, grown < 256 * MIB);
@@ -218,16 +238,19 @@ async function deafWatchers(): Promise<void> {
   watch.start();
   const flood = new Flood(valueBytes);
   await flood.open(urlOf(leader), token, 4);
+  const stopProbes = watchReadiness(file.nodes);
   await flood.saturate(16, seconds);
   const { elections, maxBytes } = watch.worst;
   await watch.stop();
   flood.close();
+  const readiness = await stopProbes();
   for (const socket of deaf) socket.terminate();
   console.log(`\n| ${deaf.length} watchers of ${leader} read nothing for ${seconds} s | figure | |\n|---|---|---|`);
   bound('puts/s meanwhile', (flood.counts.accepted / seconds).toFixed(0), flood.counts.accepted > 0);
   bound('elections', `${elections}`, elections === 0);
   const grown = (maxBytes[leader] ?? 0) - memory;
   bound('memory of their node, the log included', `+${mib(grown)}`, grown < 160 * MIB);
+  boundReadiness('watchers that do not read', readiness);
 }
 
 try {
