@@ -48,6 +48,7 @@ const FINDING_KINDS = [
   'poor-link',
   'leader-flaps',
   'lag',
+  'catching-up',
   'uncommitted',
   'fragmented',
   'clock',

@@ -25,7 +25,7 @@ import { findPoorLinks } from './diagnosis/poor-links.ts';
 import { findUnreachableNodes } from './diagnosis/reachability.ts';
 import { isInOldCluster } from './diagnosis/reports.ts';
 import { findRestartLoops } from './diagnosis/restarts.ts';
-import { findStorageProblems } from './diagnosis/storage.ts';
+import { findStorageProblems, findUnreadyFollowers } from './diagnosis/storage.ts';
 import { type DiagnosisContext, findUpkeep } from './diagnosis/upkeep.ts';
 import { type Finding, rankFindings } from './finding.ts';
 import { attributeToFaults } from './recent-faults.ts';
@@ -65,6 +65,8 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...unreachable,
     ...findDrift(status, audit, refused),
     ...findStorageProblems(status),
+    // Only doctor has an audit. The console would show this for a moment after many healed faults.
+    ...(audit === undefined ? [] : findUnreadyFollowers(status)),
     ...findClientLimits(status),
     ...findOverloads(status),
     ...findOldMachines(status, audit),

@@ -47,6 +47,7 @@ const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> =
   stuck: { link: CATCH_UP_MS, slow: CATCH_UP_MS, hang: CATCH_UP_MS, full: CATCH_UP_MS, pause: CATCH_UP_MS, down: CATCH_UP_MS },
   // Its own advice, not to stop another node, is right as soon as the fault has ended.
   lag: { link: 0, slow: 0, hang: 0, full: 0 },
+  'catching-up': { link: 0, slow: 0, hang: 0 },
 };
 
 function effectsOf({ action }: ActiveFault): readonly Effect[] {

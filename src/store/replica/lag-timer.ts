@@ -9,7 +9,7 @@ import type { LogIndex } from '../../base/brand.ts';
 import type { RaftCore } from '../raft/core.ts';
 import type { StuckTimer } from './stuck-timer.ts';
 
-const MAX_LAG_MS = 5_000;
+export const MAX_LAG_MS = 5_000;
 /** Bounds the number of commit indexes that are remembered. */
 const RESOLUTION_MS = 100;
 

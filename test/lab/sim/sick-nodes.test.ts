@@ -9,8 +9,10 @@ import { SimMemberChangeInjector } from '../../../src/lab/sim/faults/member-chan
 import type { SimClusterOptions } from '../../../src/lab/sim/machine/cluster.ts';
 import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../../src/store/fault/plan.ts';
+import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
 import { HALT_CAUSES, type Halt, isVerdict, RECOVERY_HALTS } from '../../../src/store/replica/halt.ts';
+import { MAX_LAG_MS } from '../../../src/store/replica/lag-timer.ts';
 import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
 import { MESSAGE_KINDS } from '../../../src/store/replica/trace.ts';
 import { expectAlertFor, type Scrape, scrape } from '../../support/alerts.ts';
@@ -284,3 +286,28 @@ it.each([
     { nodes },
   ),
 );
+
+it('keeps all nodes ready during a delete that takes longer than a follower may lag', () =>
+  ServedCluster.run(
+    async (world) => {
+      const { cluster, kv, nodes } = world;
+      await Promise.all(Array.from({ length: 400 }, (_, i) => kv.put(`large/${i}`, '')));
+      await world.sleep(500);
+      // Applying takes no virtual time, so each node pauses after each slice.
+      for (const node of nodes) {
+        const machine = node.replica?.machine;
+        if (!(machine instanceof KvMachine)) throw new Error('The node is down.');
+        const continueRevision = machine.continueRevision.bind(machine);
+        vi.spyOn(machine, 'continueRevision').mockImplementation((slice) => {
+          continueRevision(slice);
+          node.pause();
+          cluster.queue.after(20, () => node.resume());
+        });
+      }
+      const startedAt = cluster.queue.now;
+      const deleted = kv.deleteRange({ prefix: 'large/' }, { deadlineMs: 30_000 }).then(() => true);
+      while (!(await Promise.race([deleted, world.sleep(100)]))) expect(nodes.map(isReady)).toEqual([true, true, true]);
+      expect(cluster.queue.now - startedAt).toBeGreaterThan(MAX_LAG_MS + 1_000);
+    },
+    { replicaSettings: { applySlice: 1 } },
+  ));

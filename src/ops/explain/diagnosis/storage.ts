@@ -3,6 +3,7 @@
 import { majority } from '../../../base/majority.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { describeCatchUp, MAX_LAG_MS } from '../../../store/replica/lag-timer.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
 import { describeStuck } from '../../../store/replica/stuck-timer.ts';
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
@@ -111,6 +112,29 @@ function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): F
     evidence.push("On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.");
   const remedy = [onMachines(cluster, [id], `check the disk of ${id} and its link to the leader; it catches up once both work`)];
   return { kind: 'stuck', severity: 'warn', nodes: [id], text: `${describeStuck(id)}.`, evidence, remedy };
+}
+
+export const findUnreadyFollowers = (cluster: ClusterStatus): readonly Finding[] =>
+  cluster.nodes.filter(isReporting).flatMap((node) => findCatchUp(cluster, node) ?? []);
+
+function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | null {
+  const { id, status } = node;
+  // Every node catches up for a moment after its start.
+  if (status.isCatchingUp !== true || status.uptimeMs < MAX_LAG_MS) return null;
+  // These states have findings of their own.
+  if (status.repairing || status.waitsFor !== undefined || status.fullDisk !== undefined || isDetached(node)) return null;
+  const evidence = ['It fails /readyz until it has caught up.'];
+  if (status.etcdApi !== undefined)
+    evidence.push(`While it is ${MAX_LAG_MS / 1_000} s behind, it refuses new writes and linearizable reads on etcd's port.`);
+  const remedy = [onMachines(cluster, [id], `if this lasts, check the disk of ${id} and its link to the leader`)];
+  return {
+    kind: 'catching-up',
+    severity: 'warn',
+    nodes: [id],
+    text: `${describeCatchUp(id)} and is not ready.`,
+    evidence,
+    remedy,
+  };
 }
 
 function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {

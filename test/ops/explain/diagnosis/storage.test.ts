@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asNodeId } from '../../../../src/base/brand.ts';
+import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
 import { describeFatalErrors } from '../../../../src/ops/explain/diagnosis/restarts.ts';
@@ -62,4 +62,20 @@ it('says what the clients of a stuck node suffer', () => {
   expect(examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true, etcdApi }))).toMatchObject([
     { evidence: [watches, expect.stringContaining('refuses writes')] },
   ]);
+});
+
+it('tells doctor of a follower that is not ready, unless it has just started', () => {
+  const audit: ClusterAudit = { credentials: new Map(), errors: new Map() };
+  const etcdApi = { url: 'http://n3', connections: 0, watches: 0, calls: {} };
+  const lagging = withNode(fakeClusterStatus(3), 'n3', {}, { isCatchingUp: true });
+  const probe = expect.stringContaining('fails /readyz');
+  expect(examine(lagging, [], audit)).toMatchObject([
+    { kind: 'catching-up', severity: 'warn', nodes: ['n3'], evidence: [probe] },
+  ]);
+  expect(examine(withNode(lagging, 'n3', {}, { etcdApi }), [], audit)).toMatchObject([
+    { evidence: [probe, expect.stringContaining('refuses new writes')] },
+  ]);
+  expect(examine(withNode(lagging, 'n3', {}, { uptimeMs: asMillis(2_000) }), [], audit)).toEqual([]);
+  expect(examine(withNode(lagging, 'n3', {}, { repairing: true }), [], audit)).toMatchObject([{ kind: 'repairing' }]);
+  expect(examine(lagging)).toEqual([]);
 });
