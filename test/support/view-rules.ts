@@ -103,9 +103,9 @@ function* checkNode(cluster: LocalConsole, id: NodeId, problems: string): Genera
   const { state } = cluster.session;
   const [page, why] = [readPage(state, { type: 'node', node: id, top: 0 }), readWhy(cluster, id)];
   yield* checkLinksOf(cluster, id, page);
-  const blocked = new RegExp(`The disk of ${id} (does not answer|is full)`).exec(problems)?.[0];
+  const blocked = new RegExp(`The disk of ${id} (hangs or is very slow|is full)`).exec(problems)?.[0];
   if (blocked !== undefined && !page.includes(blocked)) yield "a node's page omits its blocked disk";
-  if (blocked !== undefined && /It lacks.*(searching|acknowledgement|is slow)/.test(why))
+  if (blocked !== undefined && /(It lacks|not yet on disk).*(searching|acknowledgement|is slow)/.test(why))
     yield 'why does not blame a lag on the blocked disk';
   if (/Next: (?!(fault )?heal)/.test(why)) yield 'why advises more than healing';
   if (/pre-vote\b/.test(page) && / votes from/.test(page)) yield "a node's page calls pre-votes votes";

@@ -19,11 +19,22 @@ export const ELECTION_REASONS: Readonly<Record<string, string>> = {
   'no majority heard for * ms': 'no majority connected for $1 ms',
 };
 
+/** The causes that this program infers for an election of etcd. They may have ended by the time that they are explained. */
+const ETCD_CAUSES: Readonly<Record<string, string>> = {
+  '* does not answer': '$1 did not answer',
+  '* cannot be queried': '$1 could not be queried',
+  '* seems to be cut off': '$1 seemed to be cut off',
+  '* led, and its disk takes *': '$1 led, and its disk took $2',
+  '* still runs, so *': '$1 was still running, so $2',
+};
+
+const WORDINGS = Object.entries({ ...ELECTION_REASONS, ...ETCD_CAUSES });
+
 /** Returns the words for a reason that `node` reported. */
 export function formatElectionReason(reason: string, node: string | null): string {
   // A leader that has stepped down still counts itself as the last leader.
   if (reason === `${node} seems to be gone`) return 'it stepped down as leader';
-  for (const [reported, shown] of Object.entries(ELECTION_REASONS)) {
+  for (const [reported, shown] of WORDINGS) {
     const pattern = new RegExp(`^${reported.replaceAll('*', '(.+)')}$`);
     if (pattern.test(reason)) return reason.replace(pattern, shown);
   }

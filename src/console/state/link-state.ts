@@ -1,8 +1,10 @@
 /** Computes the state of the network link from one node to another. Every view reads it, and none the nodes' own reports. */
 
 import type { NodeId } from '../../base/brand.ts';
+import { formatDurationMs } from '../../base/text/duration.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
+import { foreignEngineOf } from '../../ops/explain/diagnosis/foreign-engine.ts';
 import { isLoading, isStarting, observeLink } from '../../ops/explain/diagnosis/reports.ts';
 import { findNewestLinkFault, listLinkFaults } from '../../ops/explain/link-rule.ts';
 import { memoize } from './memoize.ts';
@@ -25,6 +27,12 @@ export const describeLinkState = (state: LinkState): string => LINK_WORDS[state]
 
 /** Leaves out the reason. */
 export const nameLinkState = (state: LinkState): string => LINK_WORDS[state].replace(/[:,].*/, '');
+
+/** A member of etcd reports only the mean of its probes since its start, which follows a change slowly. */
+export const hasMeanRoundTrips = (status: ClusterStatus): boolean => foreignEngineOf(status) !== null;
+
+export const describeRoundTrip = (status: ClusterStatus, rttMs: number): string =>
+  `round trip ${formatDurationMs(rttMs)}${hasMeanRoundTrips(status) ? ' (long-term mean)' : ''}`;
 
 export interface LinkSummary {
   readonly state: LinkState;

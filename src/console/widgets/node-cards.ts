@@ -224,7 +224,7 @@ function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   // The log panel has the lag of a stopped node, unless the cluster reports no entries.
   if (node.state !== 'up') return lag > 0 && !doesClusterReportLogEntries(status) ? behind : null;
   const age = now - (node.seenAt ?? now);
-  if (age > lateMs) return warn(`no answer for ${formatAge(age)}`, 'no answer', 'silent');
+  if (age > lateMs) return warn(`status is ${formatAge(age)} old`, 'old status', 'late');
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
   if (node.alarms?.length) return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
   const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];

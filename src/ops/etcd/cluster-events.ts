@@ -77,10 +77,10 @@ export class EtcdClusterEvents {
     // A leader that cannot be asked is known from its followers.
     const status = { role: 'leader', leader: node.id, term: after.term } as const;
     // etcd elected the first leader before this driver connected, so the time of that election is unknown.
-    return this.#describe(node, status, pending.former === null ? null : this.#causeOf(pending, former));
+    return this.#describe(node, status, pending.former === null ? null : this.#causeOf(pending, former, after.term));
   }
 
-  #causeOf({ former, formerSince, leader }: PendingElection, node: ObservedNode | undefined): string {
+  #causeOf({ former, formerSince, leader, since }: PendingElection, node: ObservedNode | undefined, term: number): string {
     const isTransfer = this.#transferredTo === leader;
     this.#transferredTo = null;
     if (isTransfer) return 'the leadership was transferred to it';
@@ -93,7 +93,9 @@ export class EtcdClusterEvents {
     const uptimeMs = node.status?.uptimeMs ?? 0;
     const startedAt = (node.seenAt ?? 0) - uptimeMs;
     if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) return `${former} was started again`;
-    return `the previous leader ${former} is reachable, so its messages were late or it transferred leadership`;
+    const hasMissedElection = (node.seenAt ?? 0) > since && (node.status?.term ?? term) < term;
+    if (hasMissedElection) return `the previous leader ${former} seems to be cut off`;
+    return `the previous leader ${former} still runs, so its messages were lost or late, or it transferred leadership`;
   }
 
   #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {

@@ -141,7 +141,8 @@ function peersOf({ id: self, progress }: EtcdRaftStatus, names: ReadonlyMap<stri
         state: PEER_STATES[state] ?? 'replicate',
         matchIndex: asLogIndex(match),
         nextIndex: asLogIndex(next),
-        inflight: Math.max(0, next - 1 - match),
+        // In the other states, `next` is a guess, and does not show what the leader has sent.
+        inflight: state === 'StateReplicate' ? Math.max(0, next - 1 - match) : 0,
         heardAgoMs: null,
       },
     ];

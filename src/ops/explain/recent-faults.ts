@@ -79,8 +79,21 @@ function lingersMs(fault: ActiveFault, { kind, nodes }: Pick<Finding, 'kind' | '
 const stillCounts = ({ since, until }: EndedFault, wall: number, ms: number): boolean =>
   ms >= 0 && since <= wall && wall < until + ms;
 
+/** A process measures only its own syncs and stalls. An uptime of 0 is unknown. */
+function predatesMeasurement(
+  { until }: EndedFault,
+  { status, wall }: Moment,
+  { kind, nodes }: Pick<Finding, 'kind' | 'nodes'>,
+): boolean {
+  if (kind !== 'slow-disk' && kind !== 'busy-node') return false;
+  const uptimeMs = status.nodes.find(({ id }) => nodes.includes(id))?.status?.uptimeMs ?? 0;
+  return uptimeMs > 0 && until < wall - uptimeMs;
+}
+
 const findEndedCause = ({ status, wall }: Moment, finding: Pick<Finding, 'kind' | 'nodes'>): EndedFault | undefined =>
-  status.endedFaults?.findLast((fault) => stillCounts(fault, wall, lingersMs(fault, finding)));
+  status.endedFaults?.findLast(
+    (fault) => stillCounts(fault, wall, lingersMs(fault, finding)) && !predatesMeasurement(fault, { status, wall }, finding),
+  );
 
 export const listActiveCauses = ({ faults }: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
   faults.filter((fault) => lingersMs(fault, finding) >= 0);

@@ -2,9 +2,9 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
-import { formatCountWithNoun, formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
+import { formatCountWithNoun, formatPastTime, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
-import type { ObservedNode } from '../cluster/driver.ts';
+import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import {
   activeFaultsOnNode,
@@ -34,17 +34,19 @@ export function explainNodeState(context: ExplanationContext, id: NodeId): reado
   if (node.status === null) return [`${id} runs but has not answered yet.`];
   // The finding about its data says more than its role.
   if (hasWithdrawn(node.status)) return [];
-  if (context.status.leader === id) return explainLeadership(context);
+  if (context.status.leader === id) return [...explainLeadership(context), ...faultLines(context, id, [])];
   const isLearner = node.status.role === 'learner';
   const learner = isLearner ? [`${id} is a learner: it copies the log, but has no vote and does not count for the quorum.`] : [];
   const role = whyRole(context, node, node.status).map((line): Cause => (typeof line === 'string' ? { text: line } : line));
   const lines = [...learner, ...role.map(({ text }) => text)];
   const named = role.flatMap((line) => line.faults ?? []);
-  const faults = activeFaultsOnNode(context.status, id);
+  return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...faultLines(context, id, named)];
+}
+
+function faultLines({ status }: ExplanationContext, id: NodeId, named: readonly ActiveFault[]): readonly string[] {
+  const faults = activeFaultsOnNode(status, id);
   const rest = faults.filter((fault) => !named.includes(fault));
-  const others =
-    rest.length === 0 ? [] : [`${rest.length < faults.length ? 'Other faults' : 'Faults'} on it: ${formatFaultList(rest)}.`];
-  return [...repairLines(node, node.status), ...lines, ...divergenceLines(context, node), ...others];
+  return rest.length === 0 ? [] : [`${rest.length < faults.length ? 'Other faults' : 'Faults'} on it: ${formatFaultList(rest)}.`];
 }
 
 function repairLines({ id }: ObservedNode, { repairing, waitsFor }: MemberStatus): readonly string[] {
@@ -64,7 +66,7 @@ function whyStopped({ status }: ExplanationContext, node: ObservedNode, stopped:
   const missed =
     (node.status === null || lacksSnapshot(node, status)) && matchIndex === 0
       ? 'what it missed'
-      : `the ${formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
+      : `the ${behind === 1 ? 'entry' : formatCountWithNoun(behind, 'entry', 'entries')} it missed`;
   if (node.unknown !== undefined) return [`${node.id}: ${stopped}.`];
   const lacks = behind > 0 && leader !== null ? `${leader.id} sends it ${missed}` : 'it continues where it left off';
   const successor =
@@ -160,7 +162,11 @@ function whyFollowing(context: ExplanationContext, node: ObservedNode, status: M
   const missing = lacksSnapshot(node, cluster)
     ? 'the snapshot'
     : formatCountWithNoun(lag, 'committed entry', 'committed entries');
-  return [follows, because(`It lacks ${missing}`, explainReplicationLag(context, leader, node))];
+  // The lag counts what is not on disk. A node knows an entry to be committed only if it has that entry.
+  const unsynced = lacksSnapshot(node, cluster) ? 0 : lag - Math.max(0, leader.status.commitIndex - status.commitIndex);
+  const partly = unsynced > 0 ? ` on disk, and has ${formatWithCommas(unsynced)} of them in memory` : '';
+  const fact = unsynced === lag ? `It has ${missing} in memory, but not yet on disk` : `It lacks ${missing}${partly}`;
+  return [follows, because(fact, explainReplicationLag(context, leader, node))];
 }
 
 /** Whether the node has confirmed log entries to the leader. A new leader has not heard from all nodes yet. */

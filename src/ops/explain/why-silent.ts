@@ -67,7 +67,8 @@ export function explainReplicationLag(context: ExplanationContext, leader: Obser
   if (stopped !== null) return { text: stopped };
   const blocked = explainBlockedLink(context, leader.id, node.id) ?? explainBlockedLink(context, node.id, leader.id);
   if (blocked !== null) return blocked;
-  if (hasBlockedDisk(node)) return { text: `its disk ${node.status?.fullDisk === undefined ? 'does not answer' : 'is full'}` };
+  if (hasBlockedDisk(node))
+    return { text: `its disk ${node.status?.fullDisk === undefined ? 'hangs or is very slow' : 'is full'}` };
   if (node.status?.repairing) return { text: `${leader.id} is restoring its log` };
   const disk = listActiveCauses(context.status, { kind: 'disk-stalled', nodes: [node.id] });
   if (disk.length > 0) return blame('its disk has a fault', disk);

@@ -215,14 +215,14 @@ it('offers in a console that only looks what works there, and the key that chang
 });
 
 // The bug: healthy members of etcd, which are asked only now and then, were said not to answer.
-it('says that a running node does not answer, once its answer is later than the driver asks', () => {
+it('shows the age of the status of a running node, once its answer is later than the driver asks', () => {
   const shown = (polling: ClusterStatus['polling'], ageMs: number): string => {
     const status = { ...fakeClusterStatus(3), ...(polling === undefined ? {} : { polling }) };
     const state = { ...consoleState({ columns: 200, rows: 60 }, status), now: (status.nodes[0]?.seenAt ?? 0) + ageMs };
     return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
   };
   const polled = { requestsPerSecond: 1, isSlowedDown: false };
-  expect(shown(undefined, 3_000)).toMatch(/NO CONTACT 3s(.|\n)*no answer for 3s/);
-  expect(shown(polled, 3_000)).not.toMatch(/no answer|NO CONTACT/);
-  expect(shown(polled, 11_000)).toMatch(/NO CONTACT 11s(.|\n)*no answer for 11s/);
+  expect(shown(undefined, 3_000)).toMatch(/NO CONTACT 3s(.|\n)*status is 3s old/);
+  expect(shown(polled, 3_000)).not.toMatch(/status is|no answer|NO CONTACT/);
+  expect(shown(polled, 11_000)).toMatch(/NO CONTACT 11s(.|\n)*status is 11s old/);
 });

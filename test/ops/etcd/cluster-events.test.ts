@@ -57,11 +57,23 @@ describe('the cause of an election', () => {
 
   it.each([
     ['is a restart if the former leader started after it was seen leading', 2_000, 'n1 was started again'],
-    ['is not a restart just because the cluster is young', 20_000, 'the previous leader n1 is reachable'],
+    [
+      'is not a restart just because the cluster is young',
+      20_000,
+      'the previous leader n1 still runs, so its messages were lost or late',
+    ],
   ])('%s', (_, uptimeMs, cause) => {
-    const n1 = { status: fakeStatus(asNodeId('n1'), { role: 'follower', uptimeMs: asMillis(uptimeMs) }) };
+    const n1 = { status: fakeStatus(asNodeId('n1'), { role: 'follower', term: asTerm(3), uptimeMs: asMillis(uptimeMs) }) };
     const events = eventsBetween([clusterStatusOf('n1', 2, 0), 0], [clusterStatusOf('n2', 3, 10_500, { n1 }), 10_000]);
     expect(events).toContainEqual(expect.stringContaining(`n2 leads in term 3 (${cause}`));
+  });
+
+  it('is a cut if the former leader answers, but has not heard of the new term', () => {
+    const n1 = {
+      status: fakeStatus(asNodeId('n1'), { role: 'follower', term: asTerm(2), leader: null, uptimeMs: asMillis(90_000) }),
+    };
+    const events = eventsBetween([clusterStatusOf('n1', 2, 0), 0], [clusterStatusOf('n2', 3, 1_500, { n1 }), 1_000]);
+    expect(events).toContain('n2 leads in term 3 (the previous leader n1 seems to be cut off)');
   });
 
   it('is the slow disk of a leader that still answers', () => {

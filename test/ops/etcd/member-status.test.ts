@@ -86,3 +86,14 @@ it('estimates quantiles as Prometheus does, of the syncs between two pages', () 
   };
   expect(estimateHistogramQuantileMs(subtractHistogram(later, fsync), 0.5)).toBeCloseTo(3);
 });
+
+it.each([
+  ['StateReplicate', 13],
+  ['StateProbe', 0],
+  ['StateSnapshot', 0],
+])('counts entries as in flight only while the leader replicates (%s)', (state, inflight) => {
+  const progress = { bdae9bbc11dd390d: { match: 0, next: 14, state } };
+  const raft = parseRaftPage(JSON.stringify({ 'raft.status': { ...LEADER_VARIABLES['raft.status'], progress } }));
+  const status = convertEtcdMemberStatus(LEADER, MEMBERS, { ...NO_ETCD_MEMBER_REPLIES, raft }, { cluster: 'etcd', wall: 0 });
+  expect(status?.peers).toMatchObject([{ inflight }]);
+});

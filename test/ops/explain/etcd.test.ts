@@ -7,6 +7,7 @@ import { applyRecordingFrame, parseRecordingFrame } from '../../../src/ops/clust
 import { formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
 import { describeConnectionFailure } from '../../../src/ops/etcd/transport/http-client.ts';
 import { findEtcdDatabaseProblems } from '../../../src/ops/explain/database-troubles.ts';
+import { listCriticalNodes, observeMargin } from '../../../src/ops/explain/diagnosis/margin.ts';
 import { isConnected, observeConnectivity, observeLink } from '../../../src/ops/explain/diagnosis/reports.ts';
 import { listFindings } from '../../../src/ops/explain/findings.ts';
 import { forecastFault } from '../../../src/ops/explain/forecast.ts';
@@ -107,4 +108,14 @@ it('predicts that a learner can be promoted, and that it prevents link faults on
   const remote = statusesOfDatabases();
   expect(predictMemberChange(remote, add).text).toBe('n4 joins without a vote, until member promote gives it one');
   expect(predictMemberChange({ ...remote, dir: '/lab' }, add).text).toContain('link faults are refused');
+});
+
+it.each([
+  [['link n1 n3 --drop 1 --both'], [n2]],
+  [['link n1 n3 --drop 1'], [n2]],
+  [['isolate n3'], [n1, n2]],
+  [[], [n1, n2]],
+])('counts the vote of a member without a leader only as far as the faults %j explain that', (commands, critical) => {
+  const status = withNode(afterIsolation(7, ...commands), 'n3', {}, { leader: null });
+  expect(listCriticalNodes(observeMargin(status))).toEqual(critical);
 });

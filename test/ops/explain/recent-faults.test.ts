@@ -26,7 +26,12 @@ function withSilence(status: ClusterStatus, id: string, from: string): ClusterSt
 
 describe.each([
   ['busy-node', 'pause n2', 50_000, reporting({ loopDelay: { p99Ms: 900, maxMs: 900 } })],
-  ['slow-disk', 'disk n2 --slow 80ms', 500_000, reporting({ sync: { p50Ms: 1, p99Ms: 155, maxMs: 160, count: 900 } })],
+  [
+    'slow-disk',
+    'disk n2 --slow 80ms',
+    500_000,
+    reporting({ sync: { p50Ms: 1, p99Ms: 155, maxMs: 160, count: 900 }, uptimeMs: asMillis(900_000) }),
+  ],
   ['disk-full', 'disk n2 --full', 2_000, reporting({ fullDisk: { dir: '/data' } })],
   ['cut-off', 'isolate n2', 2_000, withSilence(HEALTHY, 'n2', 'n1')],
   ['cut-off', 'kill n2', 10_000, withSilence(HEALTHY, 'n2', 'n1')],
@@ -119,4 +124,13 @@ it.each(['disk n2 --slow 80ms', 'disk n2 --hang', 'pause n2'])('advises measurin
   const restarted = reporting({ sync, uptimeMs: asMillis(3_000_000) });
   expect(examine(ended(restarted, command, 3_600_000))).toEqual([real]);
   for (const other of [command.replace('n2', 'n3'), 'isolate n2']) expect(examine(ended(idle, other, 3_600_000))).toEqual([real]);
+});
+
+it.each([
+  ['pause n2', { loopDelay: { p99Ms: 900, maxMs: 900 } }],
+  ['disk n2 --slow 80ms', { sync: { p50Ms: 1, p99Ms: 155, maxMs: 160, count: 900 } }],
+])('does not excuse a process that has started after the end of %s', (command, symptom) => {
+  const status = reporting({ ...symptom, uptimeMs: asMillis(45_000) });
+  expect(examine(ended(status, command, 40_000))).toMatchObject([{ fix: '' }]);
+  expect(examine(ended(status, command, 50_000))).toEqual(examine(status));
 });

@@ -1,6 +1,6 @@
 /** Questions and their answers, each from a picture and the events that led to it. */
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import type { ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { answerWhyQuestion } from '../../../src/ops/commands/cluster/why-question.ts';
 import { clusterStatusJson, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
@@ -235,7 +235,7 @@ describe('why an entry', () => {
     const told = ask('10', status);
     expect(told).toContain('Entry 10 of term 1 is not committed: it is on n1 and n2, 2 of the 3 that are needed.');
     expect(told).toContain('n3, n4 and n5 are still writing it to disk.');
-    expect(ask('n3', status)).toContain('It lacks 4 committed entries');
+    expect(ask('n3', status)).toContain('It has 4 committed entries in memory, but not yet on disk');
   });
 
   it.each([
@@ -353,4 +353,37 @@ it('tells why a former leader asks for pre-votes, and which voters are down', ()
   const text = ask('n1', { ...status, leader: null }, [stood(10, 'n1', 9, true, 'n1 seems to be gone')]);
   expect(text).toContain(': it stepped down as leader.');
   expect(text).toContain('n2 and n3 are down.');
+});
+
+it('does not claim that a disk with a long wait never answers', () => {
+  const status = withNode(
+    withNode(fakeClusterStatus(3), 'n1', {}, { peers: [fakePeer('n2', 1), fakePeer('n3', 3)] }),
+    'n2',
+    {},
+    { durableIndex: asLogIndex(1), diskWaitMs: asMillis(2_500) },
+  );
+  expect(ask('n2', status)).toContain('not yet on disk: its disk hangs or is very slow.');
+  expect(ask('n2', status)).toContain('The disk of n2 hangs or is very slow.');
+  expect(ask('n2', withNode(status, 'n2', {}, { commitIndex: asLogIndex(2) }))).toContain(
+    'It lacks 2 committed entries on disk, and has 1 of them in memory',
+  );
+});
+
+it.each([
+  ['n2 does not answer', 'n2 did not answer'],
+  ['the previous leader n2 seems to be cut off', 'the previous leader n2 seemed to be cut off'],
+])('gives the cause "%s" of an earlier election in the past tense', (reason, cause) => {
+  const status = fakeClusterStatus(3);
+  const won = told(18_000, 'n1', { type: 'role', role: 'leader', term: status.term, leader: asNodeId('n1'), reason });
+  expect(ask('n1', status, [won])).toContain(`The cause: ${cause}.`);
+});
+
+it('lists the faults on the leader', () => {
+  const status = { ...fakeClusterStatus(3), faults: [fakeFault(1, 'clock n1 --rate 2')] };
+  expect(ask('n1', status)).toContain('Faults on it: clock n1 --rate 2 (fault 1).');
+});
+
+it('does not count a single missed entry', () => {
+  const led = withNode(fakeClusterStatus(3, [1, 1], 2), 'n1', {}, { peers: [fakePeer('n2', 1), fakePeer('n3', 2)] });
+  expect(ask('n2', withNode(led, 'n2', { state: 'down' }, fakeLog([1], 1)))).toContain('sends it the entry it missed');
 });

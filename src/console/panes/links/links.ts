@@ -3,7 +3,6 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { formatDurationMs } from '../../../base/text/duration.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../../ops/explain/link-rule.ts';
 import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
@@ -15,7 +14,7 @@ import { dim, type Row, rowWidth, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
-import { describeLinkState, linksOf, nameLinkState } from '../../state/link-state.ts';
+import { describeLinkState, describeRoundTrip, hasMeanRoundTrips, linksOf, nameLinkState } from '../../state/link-state.ts';
 import type { Binding, List, View } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
 import {
@@ -124,7 +123,11 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
   const rows = [
     panelTitle('LINKS', width, glyphs, [
       ...filterRemark(filterOf(state, 'nodes')),
-      dim('round-trip time from each row to each column'),
+      dim(
+        hasMeanRoundTrips(state.status)
+          ? 'mean round trip since the start, from row to column'
+          : 'round-trip time from each row to each column',
+      ),
     ]),
     ...linkMatrix(state, width, glyphs, columnOf(state)),
     [],
@@ -165,7 +168,7 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
   const link = linksOf(state).get(`${from}>${to}`);
   const back = linksOf(state).get(`${to}>${from}`);
   const details = [
-    link?.rttMs == null ? '' : `round trip ${formatDurationMs(link.rttMs)}`,
+    link?.rttMs == null ? '' : describeRoundTrip(state.status, link.rttMs),
     link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
     back === undefined ? '' : `the other direction ${nameLinkState(back.state)}`,
   ].filter((part) => part !== '');

@@ -2,14 +2,13 @@
 
 import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { formatDurationMs } from '../../../base/text/duration.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
 import { pageKey, scrollHints, scrolling } from '../../actions/list.ts';
 import { clampIndex } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
-import { describeLinkState, linksOf, nameLinkState } from '../../state/link-state.ts';
+import { describeLinkState, describeRoundTrip, linksOf, nameLinkState } from '../../state/link-state.ts';
 import { type List, type Overlay, viewArea } from '../../state/pane.ts';
 import { type State, withOverlay } from '../../state/state.ts';
 import { renderNodeFindings } from '../../widgets/findings.ts';
@@ -80,7 +79,7 @@ function renderLink(state: State, id: NodeId, peer: NodeId, glyphs: Glyphs): rea
       link.state === 'ok' ? 'good' : 'warn',
     ),
     span(back.state === link.state ? '' : `; the other direction ${nameLinkState(back.state)}`, 'warn'),
-    dim(link.rttMs === null ? '' : `  round trip ${formatDurationMs(link.rttMs)}`),
+    dim(link.rttMs === null ? '' : `  ${describeRoundTrip(state.status, link.rttMs)}`),
     span(link.queuedBytes === 0 ? '' : `  ${formatByteSize(link.queuedBytes)} queued`, 'warn'),
   ];
   return [row];

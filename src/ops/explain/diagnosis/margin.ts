@@ -5,7 +5,7 @@ import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { type ClusterConnectivity, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
+import { type ClusterConnectivity, faultsBlockingLink, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
 import { isDiskStalled, isReporting, observeConnectivity } from './reports.ts';
 
@@ -20,9 +20,13 @@ export const hasBlockedDisk = (node: ObservedNode): boolean =>
 export function observeMargin(cluster: ClusterStatus): Margin {
   const links = withoutUnready(observeConnectivity(cluster), cluster);
   const outgoing = cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
-  // If a member reports no links, only its leader shows that it is connected.
+  // If a member reports no links, only its leader shows that it is connected, unless a fault explains why it has none.
   const reportsLinks = foreignEngineOf(cluster) === null;
-  const isAlone = ({ status }: ObservedNode): boolean => !reportsLinks && cluster.leader !== null && status?.leader === null;
+  const isAlone = ({ id, status }: ObservedNode): boolean =>
+    !reportsLinks &&
+    cluster.leader !== null &&
+    status?.leader === null &&
+    faultsBlockingLink(cluster, cluster.leader, id).length === 0;
   const unfit = cluster.nodes.filter((node) => !isReporting(node) || hasBlockedDisk(node) || isAlone(node)).map(({ id }) => id);
   return withoutNodes({ ...links, quorums: outgoing.length === 0 ? [links.voters] : [links.voters, outgoing] }, unfit);
 }

@@ -99,7 +99,14 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
   const { id, status } = node;
   const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
   const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk responds`)];
-  return { kind: 'disk-stalled', severity: 'warn', nodes: [id], text: `The disk of ${id} does not answer.`, evidence, remedy };
+  return {
+    kind: 'disk-stalled',
+    severity: 'warn',
+    nodes: [id],
+    text: `The disk of ${id} hangs or is very slow.`,
+    evidence,
+    remedy,
+  };
 }
 
 function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
