@@ -26,7 +26,7 @@ it.each([
 function afterPause(first: Partial<MemberStatus>, third: Partial<MemberStatus>): ClusterStatus {
   const silent = withNode(withNode(fakeClusterStatus(4), 'n2', { state: 'paused' }, null), 'n4', { state: 'down' }, null);
   const term = asTerm(2);
-  const status = withNode(withNode(silent, 'n1', {}, first), 'n3', {}, { term, lastTerm: term, ...third });
+  const status = withNode(withNode(silent, 'n1', {}, first), 'n3', {}, { term, lastTerm: term, votedFor: null, ...third });
   return { ...status, term, leader: first.leader === null ? null : status.leader };
 }
 
