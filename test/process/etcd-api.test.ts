@@ -98,7 +98,18 @@ describe('etcdctl', needs('etcdctl'), () => {
     onTestFinished(() => service.close());
     const name = Buffer.from('line');
     const ours = await client.lock('line');
-    await expect(service.call('Lock', { name }, 300)).rejects.toMatchObject({ code: 4 });
+    // If a deadline passes while the key is being written, the key stays with its lease, as in etcd.
+    const { ID } = await service.call('LeaseGrant', { TTL: 600 });
+    await expect(service.call('Lock', { name, lease: ID }, 300)).rejects.toMatchObject({ code: 4 });
+    await service.call('LeaseRevoke', { ID });
+    const untilQueued = (count: number) =>
+      expect.poll(async () => (await client.range({ prefix: 'line/' })).count, { timeout: 30_000 }).toBe(count);
+    const cancel = new AbortController();
+    const cancelled = expect(service.call('Lock', { name }, undefined, cancel.signal)).rejects.toMatchObject({ code: 1 });
+    await untilQueued(2);
+    cancel.abort();
+    await cancelled;
+    await untilQueued(1);
     const waiting = service.call('Lock', { name });
     await ours.release();
     const held = await waiting;
