@@ -3,6 +3,7 @@ import type { Revision } from '../../base/brand.ts';
 import type { ReplicaParts } from './parts.ts';
 
 export interface Retention {
+  readonly dataBytes: number;
   readonly logBytes: number;
   readonly historyBytes: number;
   limitLog(bytes: number): void;
@@ -14,6 +15,9 @@ export interface Retention {
 
 export function createRetention({ core, snapshotter, state }: ReplicaParts, schedule: () => void): Retention {
   return {
+    get dataBytes() {
+      return state.machine.dataBytes;
+    },
     get logBytes() {
       return core.logBytes;
     },
