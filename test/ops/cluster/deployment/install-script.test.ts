@@ -72,7 +72,8 @@ function createMachine(isRunning: boolean) {
   };
 }
 
-describe.runIf(process.platform === 'linux')('install.sh', () => {
+// A case runs the script some thirty times, which starts over a thousand processes.
+describe.runIf(process.platform === 'linux')('install.sh', { timeout: 300_000 }, () => {
   it.each([
     ['updates a running node', true, /^Updated.* Its settings apply after/],
     ['installs restored data', false, /^Started/],
