@@ -56,6 +56,8 @@ export function preloadConsole(invocation: CliCommandInvocation): void {
 
 /** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */
 const FIRST_STATUS_MS = 150;
+/** A local process without a status counts as starting, so a busy machine gets the time to deliver the answers. */
+const FIRST_LOCAL_STATUS_MS = 2_000;
 
 export async function waitForInitialClusterStatus(driver: ClusterDriver): Promise<void> {
   await new Promise<void>((resolve) => {
@@ -64,7 +66,7 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
       stop?.();
       resolve();
     };
-    const timer = setTimeout(settle, FIRST_STATUS_MS);
+    const timer = setTimeout(settle, driver.status().dir === null ? FIRST_STATUS_MS : FIRST_LOCAL_STATUS_MS);
     const stop = driver.onStatus?.(() => {
       if (hasStatus(driver)) settle();
     });
