@@ -11,15 +11,16 @@ import { FakeDriver } from '../support/fake-driver.ts';
 import { fakeClusterStatus, fakeEvent } from '../support/fake-picture.ts';
 
 describe.each([
-  ['2026-03-02T23:59:00', '23:58:00', '23:58:00.000'],
-  ['2026-03-03T00:01:00', 'Mar 02 23:58:00', '2026-03-02T23:58:00.000Z'],
-])('a past time, seen at %s,', (now, local, utc) => {
+  ['2026-03-02T23:59:00', '23:58:00', 'a note'],
+  ['2026-03-03T00:01:00', 'Mar 02 23:58:00', 'a note (2026-03-02)'],
+])('a past time, seen at %s,', (now, local, text) => {
   const [time, wall] = [Date.parse('2026-03-02T23:58:00'), Date.parse(now)];
   const moment = { status: fakeClusterStatus(3), wall: time } as Moment;
 
-  it(`is ${utc} in the plain event stream, and does not depend on the day in JSON`, () => {
+  it('keeps the columns of the plain event stream, and does not depend on the day in JSON', () => {
     const event = fakeEvent(1, 'a note', { time: Date.parse('2026-03-02T23:58:00Z') });
-    expect(formatEventLine(event, true, Date.parse(`${now}Z`)).split(' ')[0]).toBe(utc);
+    const line = formatEventLine(event, true, Date.parse(`${now}Z`));
+    expect([line.slice(0, 12), line.slice(26)]).toEqual(['23:58:00.000', text]);
     expect(formatEventLine(event, false, Date.parse(`${now}Z`))).toBe(formatEventLine(event, false, event.time));
   });
 
