@@ -158,7 +158,7 @@ function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNo
 }
 
 function describeOldRelease(cluster: ClusterStatus, id: string, error: string): Finding {
-  const goBack = byHand('follow "Go back with a backup" in docs/operate/upgrades.md');
+  const goBack = byHand('follow "Go back with a backup" in docs/reference/old-releases.md');
   return {
     kind: 'snapshot',
     severity: 'warn',

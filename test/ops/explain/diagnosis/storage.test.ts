@@ -23,7 +23,7 @@ it("leads a node whose release cannot read the leader's data to the way back", (
     {
       kind: 'snapshot',
       text: expect.stringContaining('its release is too old'),
-      fix: expect.stringMatching(/install the leader's release.*"Go back with a backup" in docs\/operate\/upgrades.md/),
+      fix: expect.stringMatching(/install the leader's release.*"Go back with a backup" in docs\/reference\/old-releases.md/),
     },
   ]);
   expect(examine(failingWith(damage('corrupt')))).toMatchObject([
