@@ -49,28 +49,24 @@ it.skipIf(process.platform !== 'linux')(
 );
 
 // The process does not shrink when values are deleted, and the guard took its size for the memory in use.
-it.skipIf(process.platform !== 'linux')(
-  'accepts writes again after keys are deleted at a limit of memory',
-  async () => {
-    const env = { ...process.env, RAFTKV_HOME: home.path };
-    const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
-    await promisify(execFile)('bash', ['-c', start], { env });
-    const client = await home.client();
-    const value = 'x'.repeat(40_000);
-    const fill = async (): Promise<number> => {
-      for (let count = 0; ; count += 8) {
-        const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
-        const refusal = (await Promise.allSettled(puts)).find((put) => put.status === 'rejected');
-        if (refusal === undefined) continue;
-        expect(refusal.reason).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
-        return count;
-      }
-    };
-    const count = await fill();
-    await client.deleteRange({ prefix: 'big/' });
-    await client.put('small', '1', { deadlineMs: 20_000 });
-    // The memory can really be used again, and the node still refuses writes before it runs out.
-    expect(await fill()).toBeGreaterThan(count / 4);
-  },
-  180_000,
-);
+it.skipIf(process.platform !== 'linux')('accepts writes again after keys are deleted at a limit of memory', async () => {
+  const env = { ...process.env, RAFTKV_HOME: home.path };
+  const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
+  await promisify(execFile)('bash', ['-c', start], { env });
+  const client = await home.client();
+  const value = 'x'.repeat(40_000);
+  const fill = async (): Promise<number> => {
+    for (let count = 0; ; count += 8) {
+      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
+      const refusal = (await Promise.allSettled(puts)).find((put) => put.status === 'rejected');
+      if (refusal === undefined) continue;
+      expect(refusal.reason).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
+      return count;
+    }
+  };
+  const count = await fill();
+  await client.deleteRange({ prefix: 'big/' });
+  await client.put('small', '1', { deadlineMs: 20_000 });
+  // The memory can really be used again, and the node still refuses writes before it runs out.
+  expect(await fill()).toBeGreaterThan(count / 4);
+});
