@@ -3,7 +3,7 @@ import { readSection } from '../../bench/report/page.ts';
 import { table } from './markdown.ts';
 
 interface Comparison {
-  readonly kind: 'rate' | 'memory' | 'time';
+  readonly kind: 'rate' | 'memory';
   /** Of this store to etcd, followed by the bounds of its noise. */
   readonly ratios: readonly number[];
 }
@@ -37,7 +37,7 @@ function headlinesOf(results: string): readonly Headline[] {
     ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
     ['imports', '导入', goal('import', 'import of')],
     ['memory of a lightly loaded leader', '轻负载下领导者的内存', goal('memory', 'the leader', 'memory')],
-    ['SIGKILL of the leader to the next put', '从 SIGKILL 领导者到下一次写入成功', failoverOf(results)],
+    ['failover after SIGKILL of the leader', 'SIGKILL 领导者后的故障切换', failoverOf(results)],
   ];
 }
 
@@ -45,12 +45,12 @@ function headlinesOf(results: string): readonly Headline[] {
 function failoverOf(results: string): Comparison {
   const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', 'SIGKILL', store));
   const [[own = 0, ownLeast = own, ownMost = own] = [], [etcd = 0, least = etcd, most = etcd] = []] = cells.map(numbersIn);
-  return { kind: 'time', ratios: [own / etcd, ownLeast / most, ownMost / least] };
+  return { kind: 'rate', ratios: [etcd / own, least / ownMost, most / ownLeast] };
 }
 
 const WORDS = {
-  en: { equal: 'about the same', rate: '# times as fast', memory: '# times as much', time: '# times as long' },
-  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍', time: '耗时是其 # 倍' },
+  en: { equal: 'about the same', rate: '# times as fast', memory: '# times as much' },
+  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍' },
 };
 
 function verdictOf([name, , { kind, ratios }]: Headline, language: 'en' | 'zh'): string {

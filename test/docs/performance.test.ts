@@ -36,6 +36,11 @@ it('shows memory as an amount', () => {
   );
 });
 
+it('shows a shorter outage as a faster failover', () => {
+  const section = '| what | this store | etcd |\n| SIGKILL | 100 ms (90 to 110) | 1,200 ms (1,100 to 1,300) |';
+  expect(headlineTable(replaceSection(read('bench/results.md'), 'outages', section), 'en')).toContain('| 12 times as fast |');
+});
+
 it('refuses a ratio without an interval', () => {
   expect(() => headlineTable(withRenewals('2.50 (too few rounds)'), 'en')).toThrow('has no ratio');
 });
