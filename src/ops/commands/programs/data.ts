@@ -54,7 +54,7 @@ export const DATA_PROGRAMS = [
   }),
   program('export', {
     cluster: 'any',
-    params: [param('<file>', 'the new file; - writes to standard output')],
+    params: [param('<file>', 'the file to create or replace; - writes to standard output')],
     group: 'data',
     summary: 'Export all keys to a file, in byte order, as they are at one revision.',
     flags: {

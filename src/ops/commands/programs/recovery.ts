@@ -10,7 +10,7 @@ const DESTROYED_FLAG = flag.list('with --live: members that do not answer, and w
 export const RECOVERY_PROGRAMS = [
   program('backup', {
     cluster: 'any',
-    params: [param('<file>', 'the new file; - is standard output, with --verify standard input')],
+    params: [param('<file>', 'the file to create or replace; - is standard output, with --verify standard input')],
     group: 'backup and recovery',
     summary: 'Save all keys with their versions at one revision, while writes continue.',
     flags: {
@@ -28,7 +28,10 @@ export const RECOVERY_PROGRAMS = [
   }),
   program('snapshot', {
     cluster: 'any',
-    params: [{ ...param('<action>', 'save'), choices: ['save'] }, param('<file>', 'the file to write; - is standard output')],
+    params: [
+      { ...param('<action>', 'save'), choices: ['save'] },
+      param('<file>', 'the file to create or replace; - is standard output'),
+    ],
     group: 'backup and recovery',
     summary: 'Save and verify a snapshot with leases, users and history (etcd only). Restore it with etcdutl.',
     examples: ['snapshot save etcd.db --endpoints host1:2379'],
