@@ -7,13 +7,13 @@
 
 import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
-import { crc32 } from 'node:zlib';
 import { asLogIndex, type NodeId } from '../../../base/brand.ts';
 import type { CancelTimer } from '../../../base/clock.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { sameUrl } from '../../../base/same-url.ts';
 import type { PeerRefusal } from '../../net/connection-gate.ts';
 import { type PeerRoute, SUCCESSOR_HEADER } from '../../net/handshake-authenticator.ts';
+import { createDiskClaim } from '../../net/peers/disk-claim.ts';
 import {
   type Applicant,
   type DiskVerdict,
@@ -36,6 +36,7 @@ import { LineageKeeper } from '../../net/peers/lineage-keeper.ts';
 import { type AdmittedProcess, PeerDisks } from '../../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../../net/peers/peer-transport.ts';
 import type { RaftMessage, RaftStatus } from '../../raft/messages.ts';
+import { isVoter } from '../../raft/quorum.ts';
 import { describeHalt, type Halt, isVerdict } from '../../replica/halt.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -335,25 +336,22 @@ export class DiskGuard implements DiskGate {
 
   #claim(): DiskClaim {
     const replica = this.#replica;
-    const { commitIndex, compactedIndex, lastIndex, term } = replica.coreStatus();
-    const [lastEntry] = lastIndex > compactedIndex ? replica.entries(lastIndex, 1) : [];
-    const serving = this.#servingStatus();
-    const checksum = lastEntry !== undefined && this.isHalted ? crc32(lastEntry.data) : undefined;
-    return {
-      ...this.#options.opened.ownDisk.history,
+    const { commitIndex, compactedIndex, configuration, id, lastIndex, term } = replica.coreStatus();
+    return createDiskClaim({
+      history: this.#options.opened.ownDisk.history,
       process: this.#processId,
       url: this.#url,
       state: replica.disk.state,
       last: { term, index: lastIndex },
+      lastEntry: lastIndex > compactedIndex ? replica.entries(lastIndex, 1)[0] : undefined,
       committed: { term: replica.terms(commitIndex, commitIndex)[0] ?? 0, index: commitIndex },
       halt: replica.halted?.cause,
       life: this.life.savedId,
-      isServing: serving !== null,
-      leader: serving?.leader ?? undefined,
       lineage: this.#lineage.current,
-      isFirstStart: this.#options.isFirstStart && replica.disk.state === 'empty',
-      lastEntry: lastEntry && { term: lastEntry.term, index: lastEntry.index, time: lastEntry.time, checksum },
-    };
+      isVoter: isVoter(configuration, id),
+      isFirstStart: this.#options.isFirstStart,
+      servesWith: this.#servingStatus()?.leader ?? null,
+    });
   }
 
   #onReport(peer: NodeId, report: DiskReport | null): void {

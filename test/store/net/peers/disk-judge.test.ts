@@ -12,22 +12,31 @@ import {
   mayInstall,
   weighRefusal,
 } from '../../../../src/store/net/peers/disk-judge.ts';
-import { type DiskClaim, MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
-import { applicantOf, claimOf, HERE, run, THERE } from './claims.ts';
+import { MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
+import { applicantOf, asRelease040, claimOf, type Facts, HERE, run, THERE } from './claims.ts';
 
 /** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
 const KNOWN: KnownDisk = { ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }), formerDisks: ['Z'] };
 const [FIRST, SECOND] = [run(1, 0, 0), run(2, 3, 10)];
+const HALF_FILLED: Facts = { disk: 'B', runs: [FIRST], last: { term: 3, index: 2 } };
 
-it.each<[string, Partial<DiskClaim>, string]>([
+it.each<[string, Facts, string]>([
   ['the same run', {}, 'current'],
   ['a log that a later leader has shortened', { last: { term: 4, index: 5 } }, 'current'],
   ['a restart', { runs: [FIRST, SECOND, run(3, 3, 20)] }, 'current'],
   ['more restarts than the history holds', { runs: [run(40, 3, 20)] }, 'current'],
   ['an empty disk', { disk: 'B', state: 'empty', last: { term: 0, index: 0 } }, 'current'],
-  ['a new disk that is being filled', { disk: 'B', last: { term: 3, index: 2 } }, 'current'],
-  ['a new disk that was filled', { disk: 'B', isServing: false, lastEntry: { term: 3, index: 20, time: 0 } }, 'current'],
-  ['a former disk that this node never saw', { disk: 'Y', isServing: false, last: { term: 9, index: 10 } }, 'older'],
+  ['a new disk that is being filled', { ...HALF_FILLED, state: 'repairing' }, 'current'],
+  ["a learner's new disk that is being filled", { ...HALF_FILLED, isVoter: false }, 'current'],
+  ['an image of that disk, started again', { ...HALF_FILLED, isVoter: false, runs: [FIRST, run(2, 3, 2)] }, 'older'],
+  ["a voter's unknown disk that is whole without the known entries", HALF_FILLED, 'older'],
+  ['a new disk that was filled', { disk: 'B' }, 'current'],
+  ['a new disk that was filled by a snapshot', { disk: 'B', lastEntry: null, committed: { term: 3, index: 20 } }, 'current'],
+  [
+    'a former disk that this node never saw',
+    { disk: 'Y', last: { term: 9, index: 10 }, lastEntry: { term: 3, index: 10 } },
+    'older',
+  ],
   ['data that have lost their history', { disk: 'B', beganEmpty: false }, 'current'],
   [
     'a disk that a serving majority has continued',
@@ -50,7 +59,11 @@ it.each<[string, Partial<DiskClaim>, string]>([
   expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), HERE)).toBe(verdict);
 });
 
-it.each<[string, Partial<DiskClaim>, boolean]>([
+it('admits an unknown disk of release 0.4.0 by its term, since that release does not name its last entry', () => {
+  expect(judgeDisk(KNOWN, applicantOf(asRelease040(claimOf(HALF_FILLED))), HERE)).toBe('current');
+});
+
+it.each<[string, Facts, boolean]>([
   ['an image of the known run', {}, true],
   [
     'an image that was started twice',
@@ -74,24 +87,102 @@ it('refuses an older release only at an address that its member has left', () =>
   expect([judge(HERE, THERE), judge(THERE, THERE), judge(HERE, HERE)]).toEqual(['older', 'current', 'current']);
 });
 
-it('never refuses a disk that only went forward, whichever of its steps the judge has seen', () => {
-  const step = fc.record({ does: fc.constantFrom('append', 'elect', 'restart', 'wipe', 'downgrade'), isSeen: fc.boolean() });
+/** A member beside the log of its leader. It follows the rules of Raft, and those for empty disks in docs/decisions/0005-repair.md. */
+class Member {
+  #disk = 'A';
+  #runs = [FIRST];
+  #state: Facts['state'] = 'whole';
+  #term = 1;
+  #index = 1;
+  #commit = 1;
+  /** The index from which a new disk has all that its predecessor had. */
+  #filledAt = 0;
+  /** The term of each entry in the leader's log, after the one at index 0. */
+  #terms = [0, 1];
+  #leaderCommit = 1;
+  readonly #isVoter: boolean;
+
+  constructor(isVoter: boolean) {
+    this.#isVoter = isVoter;
+  }
+
+  get #leaderTerm(): number {
+    return this.#terms.at(-1) ?? 0;
+  }
+
+  write(): void {
+    this.#terms.push(...Array(5).fill(this.#leaderTerm));
+  }
+
+  commit(): void {
+    this.#leaderCommit = this.#terms.length - 1;
+  }
+
+  elect(): void {
+    const term = this.#leaderTerm + 1;
+    this.#terms.length = Math.max(this.#leaderCommit + 1, this.#terms.length - 3);
+    this.#index = Math.min(this.#index, this.#terms.length - 1);
+    this.#terms.push(term);
+    this.#filledAt = Math.min(this.#filledAt, this.#terms.length - 1);
+    if (this.#state !== 'empty') this.#term = term;
+  }
+
+  receive(): void {
+    if (this.#state === 'empty') {
+      this.#state = this.#isVoter ? 'repairing' : 'whole';
+      this.#filledAt = this.#terms.length - 1;
+    }
+    this.#term = this.#leaderTerm;
+    this.#index = Math.min(this.#index + 7, this.#terms.length - 1);
+    this.#commit = Math.min(this.#index, this.#leaderCommit);
+    if (this.#commit >= this.#filledAt) this.#state = 'whole';
+  }
+
+  /** A learner that starts again on a half-filled disk looks like an image of that disk, which is refused on purpose. */
+  restart(): void {
+    if (this.#state === 'empty' || (!this.#isVoter && this.#commit < this.#filledAt)) return;
+    this.#runs = [...this.#runs, run((this.#runs.at(-1)?.number ?? 0) + 1, this.#term, this.#index)].slice(-MAX_RUNS);
+  }
+
+  wipe(): void {
+    this.#disk += '+';
+    this.#runs = [FIRST];
+    this.#state = 'empty';
+    [this.#term, this.#index, this.#commit] = [0, 0, 0];
+  }
+
+  get claim() {
+    const entryAt = (index: number) => ({ term: this.#terms[index] ?? 0, index });
+    return claimOf({
+      disk: this.#disk,
+      runs: this.#runs,
+      state: this.#state,
+      isVoter: this.#isVoter,
+      last: { term: this.#term, index: this.#index },
+      lastEntry: this.#index === 0 ? null : entryAt(this.#index),
+      committed: entryAt(this.#commit),
+    });
+  }
+}
+
+it.each([
+  ['a voter', true, false],
+  ['a learner', false, false],
+  ['a voter of release 0.4.0, which can go back to a release without claims', true, true],
+])('never refuses a disk that only went forward, whichever of its steps the judge has seen: %s', (_, isVoter, isOld) => {
+  const does = fc.constantFrom('write', 'commit', 'elect', 'receive', 'receive', 'restart', 'wipe');
+  const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
-      let claim = claimOf();
+      const member = new Member(isVoter);
       let known: KnownDisk | undefined;
-      for (const [at, { does, isSeen }] of steps.entries()) {
-        const { term, index } = claim.last;
-        if (does === 'append') claim = { ...claim, last: { term, index: index + 5 } };
-        if (does === 'elect') claim = { ...claim, last: { term: term + 1, index: Math.max(0, index - 3) } };
-        if (does === 'wipe') claim = { ...claim, disk: `disk ${at}`, runs: [run(1, 0, 0)], last: { term, index: 0 } };
-        if (does === 'restart' || does === 'downgrade') {
-          if (does === 'downgrade' && isSeen) known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, claim.last);
-          const next = run((claim.runs.at(-1)?.number ?? 0) + 1, term, index);
-          claim = { ...claim, runs: [...claim.runs, next].slice(-MAX_RUNS) };
-        }
+      for (const { does, isSeen, isDowngraded } of steps) {
+        if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty')
+          known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, member.claim.last);
+        member[does]();
+        const claim = isOld ? asRelease040(member.claim) : member.claim;
         expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
-        if (isSeen) known = adoptDisk(known, applicantOf(claim), claim.last);
+        if (isSeen && claim.state !== 'empty') known = adoptDisk(known, applicantOf(claim), claim.last);
       }
     }),
   );
