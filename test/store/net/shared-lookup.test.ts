@@ -19,6 +19,23 @@ it.each([
   expect(resolve).toHaveBeenCalledTimes(count);
 });
 
+it.each([
+  [['a'], ['a', 'a']],
+  [
+    ['a', 'b'],
+    ['a', 'b'],
+  ],
+])('repeats an unanswered lookup once, and only if it delays no other name: %j', (names, asked) => {
+  let now = 0;
+  const resolve = vi.fn((_host: string) => new Promise(() => {}));
+  const shared = shareLookups({ now: () => asMillis(now) }, resolve);
+  for (; now < 5_000; now += 500) {
+    if (now === 1_000) expect(resolve).toHaveBeenCalledTimes(names.length);
+    for (const name of names) void shared(name);
+  }
+  expect(resolve.mock.calls.flat()).toEqual(asked);
+});
+
 it('asks again after a lookup has timed out', async () => {
   let now = 0;
   const shared = shareLookups({ now: () => asMillis(now) }, async () => {
