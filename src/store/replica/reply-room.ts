@@ -96,6 +96,8 @@ export class ReplyRoom {
       // The write in a gap may still arrive. If only its number expired, a later write could overtake it, so all numbers expire.
       const acknowledged = hasGap ? Math.max(upTo, MAX_SHORT_COUNT) : upTo;
       const units = kept.unitsBetween(session, 0, acknowledged);
+      // All recent replies of this size together are smaller than the new one, so running clients would lose them for little room.
+      if (isRecent && units * RECENT_SESSIONS < claim.units) continue;
       if (units > 0) chosen.push({ session, acknowledged, units: -units });
       freeUnits += units;
     }

@@ -62,6 +62,20 @@ describe('the room for replies', () => {
     expect(leader.runPrograms(6, ROOM_UNITS / 4).map(leader.keeps)).toEqual([false, false, true, true, true, true]);
   });
 
+  it('keeps the small reply of a recent session while large ones come and go', () => {
+    const leader = new Leader();
+    const programs = [...leader.runPrograms(1, 100), ...leader.runPrograms(4, 7_000)];
+    expect(programs.map(leader.keeps)).toEqual([true, false, false, true, true]);
+  });
+
+  it('takes small replies first if their sessions are no longer recent', () => {
+    const leader = new Leader();
+    const small = leader.runPrograms(100, 100);
+    const large = leader.runPrograms(1, 7_000);
+    expect([small[0], small[99], ...large].map(leader.keeps)).toEqual([false, true, true]);
+    expect(leader.machine.keptReplies.units).toBeLessThanOrEqual(ROOM_UNITS);
+  });
+
   it('is wholly available to writes in flight, and costs them no entry once they have it', () => {
     const leader = new Leader();
     leader.runPrograms(200, 100);
