@@ -110,7 +110,7 @@ async function startParts(host: NodeHost, given: LoadedNodeConfig, hooks: Omit<P
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
   const memory = host.monitorMemory(loaded.config);
-  const { opened, recovered } = await openNodeStorage(host, loaded, hooks.acceptLoss ?? false, log, memory.fileBytes);
+  const { opened, recovered } = await openNodeStorage(host, loaded, hooks.acceptLoss ?? false, log, memory);
   logDamageFoundInStorage(log, recovered);
   let node: NodeParts | null = null;
   try {

@@ -32,6 +32,12 @@ export function findWorstUse(uses: readonly MemoryLimitUsage[]): MemoryLimitUsag
   return uses.toSorted((a, b) => shareOf(b) - shareOf(a))[0] ?? null;
 }
 
+export function findFreeBytes(uses: readonly MemoryLimitUsage[]): number {
+  return Math.min(
+    ...uses.filter(({ isFileSize }) => isFileSize !== true).map(({ limitBytes, usedBytes }) => limitBytes - usedBytes),
+  );
+}
+
 export function describeMemoryUse(id: string, { limit, limitBytes, usedBytes }: MemoryLimitUsage): string {
   return `${id} uses ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}, ${limit}`;
 }

@@ -30,6 +30,8 @@ export interface DirectoryOptions {
   readonly historyLimits?: RevisionHistoryLimits;
   /** Number of log entries before the newest snapshot that are read, for followers that lag a little. */
   readonly tailEntries?: number;
+  /** Measures the memory that the process can still use. Default: no limit. */
+  readonly freeMemoryBytes?: () => number;
 }
 
 export type DirectoryContext = Readonly<ReturnType<typeof createContext>>;
@@ -51,6 +53,7 @@ export function createContext(disk: Disk, dir: string, identity: StorageOwner, o
     sessionLimits: options.sessionLimits,
     historyLimits: options.historyLimits,
     tailEntries: options.tailEntries ?? LIMITS.logTailKept,
+    freeMemoryBytes: options.freeMemoryBytes ?? (() => Number.POSITIVE_INFINITY),
   };
 }
 

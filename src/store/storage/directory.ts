@@ -10,8 +10,7 @@ import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
 import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
 import { type Procedure, run, thenClose, wait, waitForAll } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
-import { readLogSegments } from './wal/read-segments.ts';
-import type { LoadedLogSegment, LogSegmentHighestIndex } from './wal/scan-result.ts';
+import { type LoadedLog, readLogSegments } from './wal/read-segments.ts';
 import { FIRST_LOG_SEGMENT_HEADER, parseLogSegmentNumber } from './wal/segment.ts';
 import { publishSegment, writeSegmentDraft } from './wal/segment-file.ts';
 
@@ -20,13 +19,10 @@ const EMPTY = Buffer.alloc(0);
 export const SMALL_FILES = [...HARD_STATE_FILE_NAMES, DURABLE_MARK_FILE];
 
 /** Everything that was read from a node's data directory, as bytes. A missing file is empty. */
-export interface DirectoryContents {
+export interface DirectoryContents extends LoadedLog {
   readonly copies: readonly Buffer[];
   readonly mark: Buffer;
   readonly formatMark: Buffer;
-  readonly segments: readonly LoadedLogSegment[];
-  /** Earlier log segments, of which only the headers were read: the newest snapshot replaces their entries. */
-  readonly skipped: readonly LogSegmentHighestIndex[];
   readonly snapshots: SnapshotSearchResult;
 }
 
@@ -49,10 +45,11 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   const snapshots = yield* loadNewestSnapshot(context);
   const covered = skipCompacted ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
   const numbers = inWal.map(parseLogSegmentNumber).filter((number) => number !== null);
-  const { segments, skipped } = yield* readLogSegments(context, numbers, covered);
+  const log = yield* readLogSegments(context, numbers, covered);
+  const { segments } = log;
   const bytes = segments.reduce((sum, segment) => sum + segment.bytes.length, 0);
   context.onProgress({ reading: 'log', segments: segments.length, bytes });
-  return { copies: [a, b], mark, formatMark, snapshots, segments, skipped };
+  return { copies: [a, b], mark, formatMark, snapshots, ...log };
 }
 
 /** The first segment gets its name last, which completes the directory. Files are synced together, which is faster. */

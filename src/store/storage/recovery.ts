@@ -89,7 +89,7 @@ export function planStorageRecovery(
   const evidence = { durableBatch: Math.max(mark ?? 0, stored.durableBatch), complete: mark !== null };
   const snapshot = found.snapshots.newest?.snapshot ?? null;
   const needed = selectSegments(found.segments, context.identity, snapshot);
-  const scanned = rejectGap(context, found, scanLog(context, needed, evidence, snapshot));
+  const scanned = rejectGap(context, found, scanLog(context, needed, evidence, (snapshot?.last.index ?? 0) - found.tailEntries));
   if (scanned instanceof StorageError) return scanned;
 
   // An entry of a later term than the stored one shows that a vote was lost.
@@ -159,13 +159,13 @@ function hasLastEntryOf({ last }: StoredSnapshot, { entries, offset }: RaftLogSc
 }
 
 function scanLog(
-  { identity, tailEntries, walDir }: DirectoryContext,
+  { identity, walDir }: DirectoryContext,
   segments: Segments,
   known: DurableBatchEvidence,
-  snapshot: StoredSnapshot | null,
+  keepFrom: number,
 ): RaftLogScanResult | StorageError {
   if (segments.length > 0) {
-    const scanned = scanLogSegments(segments, identity, known, (snapshot?.last.index ?? 0) - tailEntries);
+    const scanned = scanLogSegments(segments, identity, known, keepFrom);
     // If the log is damaged, it is read again with all of its entries, since the repair may have to write them again.
     return scanned instanceof StorageError || scanned.damage === null ? scanned : scanLogSegments(segments, identity, known);
   }

@@ -10,9 +10,9 @@ import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/store/st
 import { snapshotFileName } from '../../../src/store/storage/snapshots/snapshot-format.ts';
 import { CLUSTER, DIR, NODE, SMALL } from '../../support/log-world.ts';
 
-function open(disk: CrashableMemoryDisk, limits: { segmentBytes: number; aheadBytes: number } = SMALL): OpenedRaftLogStore {
+function open(disk: CrashableMemoryDisk, limits = SMALL, freeMemoryBytes = () => Number.POSITIVE_INFINITY): OpenedRaftLogStore {
   const opened: OpenedRaftLogStore[] = [];
-  openRaftLogStore({ disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits, alone: false }, (error, log) => {
+  openRaftLogStore({ disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits, freeMemoryBytes, alone: false }, (error, log) => {
     if (error !== null) throw error;
     opened.push(log);
   });
@@ -86,6 +86,17 @@ describe('a start with a snapshot', () => {
     expect(offset.index).toBeGreaterThan(20);
     expect(offset.index).toBeLessThan(58);
     expect([offset.index + entries.length, damage]).toEqual([60, null]);
+  });
+
+  it('keeps none of that log if the memory is short, but every entry after it', () => {
+    const { disk, log } = logOf(60);
+    addSnapshot(disk, log, 58, 1);
+    const startWith = (freeBytes: number) => {
+      const { offset, entries, damage } = open(disk.copy(), SMALL, () => freeBytes).recovered;
+      return { first: offset.index + 1, last: offset.index + entries.length, damage };
+    };
+    expect(startWith(1e6)).toEqual({ first: 1, last: 60, damage: null });
+    expect(startWith(10_000)).toEqual({ first: 58, last: 60, damage: null });
   });
 
   it('begins the log anew when it ends before the snapshot', () => {

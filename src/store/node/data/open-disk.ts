@@ -6,6 +6,7 @@
 import { asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import { findFreeBytes } from '../../replica/growth-guard.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../../replica/ports.ts';
 import type { StorageOpenProgress } from '../../storage/directory-context.ts';
 import { LOG_PREALLOCATION_BYTES } from '../../storage/directory-context.ts';
@@ -14,7 +15,7 @@ import type { LogSegmentSizeLimits } from '../../storage/wal/segment-writer.ts';
 import { historyLimitsOf } from '../config/history-limits.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { NodeFaultInjector } from '../faults/fault-injector.ts';
-import type { ClaimedFolder, NodeHost } from '../host.ts';
+import type { ClaimedFolder, MemoryMonitor, NodeHost } from '../host.ts';
 import { type NodeLogger, STARTUP_LOG_PREFIX } from '../log/node-log.ts';
 import { ClosableDisk } from './closable-disk.ts';
 import { beginRun, DISK_FILE, type OwnDisk, PEER_DISKS_FILE } from './disk-files.ts';
@@ -60,7 +61,7 @@ export async function openNodeStorage(
   loaded: LoadedNodeConfig,
   acceptLoss: boolean,
   log: NodeLogger,
-  maxFileBytes: number | null = null,
+  memory: Pick<MemoryMonitor, 'fileBytes' | 'uses'> = { fileBytes: null, uses: () => [] },
 ): Promise<RecoveredNodeStorage> {
   const { config, dataDir } = loaded;
   const { clock } = host;
@@ -95,7 +96,8 @@ export async function openNodeStorage(
       alone,
       acceptLoss,
       ...pauses,
-      ...(maxFileBytes === null ? {} : { limits: segmentSizesWithin(maxFileBytes) }),
+      ...(memory.fileBytes === null ? {} : { limits: segmentSizesWithin(memory.fileBytes) }),
+      freeMemoryBytes: () => findFreeBytes(memory.uses(0)),
       reserveBytes: RESERVE_BYTES,
       probesRoom: true,
       historyLimits: historyLimitsOf(config),

@@ -52,14 +52,6 @@ export function readGroupMemory(source: CgroupSource = ofThisProcess()): GroupMe
   return { ...lowest, usedBytes: usageCounters.reduce((sum, name) => sum + (counterIn(stat, name) ?? 0), 0) };
 }
 
-/** The memory that this process may use: that of the machine, or less. */
-export const readMemoryLimitBytes = (): number =>
-  Math.min(
-    totalmem(),
-    process.constrainedMemory() || Number.POSITIVE_INFINITY,
-    readGroupMemory()?.limitBytes ?? Number.POSITIVE_INFINITY,
-  );
-
 /** How many processes of this cgroup the kernel has killed for lack of memory; undefined if that is unknown. */
 export function countOutOfMemoryKills(source: CgroupSource = ofThisProcess()): number | undefined {
   const hierarchy = findHierarchy(source);

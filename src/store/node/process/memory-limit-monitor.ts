@@ -1,12 +1,14 @@
 /** Measures how close this node's process is to the limits at which the operating system or V8 ends it or refuses its writes. */
 
 import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+import { PerformanceObserver } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { readProcFile } from '../../../base/platform.ts';
 import { MEMORY_WARNING_SHARE, type MemoryLimitUsage } from '../../replica/growth-guard.ts';
-import { readMemoryLimitBytes } from '../health/cgroup.ts';
+import { limitIn, PROCESS_LIMITS, readMemoryLimitBytes } from './memory-limits.ts';
 import { measureBufferBytes, measureResidentBytes } from './memory-usage.ts';
 import { ReusableMemory } from './reusable-memory.ts';
+import { YoungGeneration } from './young-generation.ts';
 
 interface ProcessLimit {
   readonly limit: string;
@@ -17,18 +19,15 @@ interface ProcessLimit {
   readonly baseBytes: number;
 }
 
-/** The limits in /proc/self/limits at which allocations fail, which kills the process. */
-const PROCESS_LIMITS = [
-  { name: 'Max address space', counter: 'VmSize', limit: 'the address space of the process (ulimit -v)' },
-  { name: 'Max data size', counter: 'VmData', limit: 'the data size of the process (ulimit -d)' },
-] as const;
-
 /** Free memory may be too fragmented for new values. If the process still grows to this share of a limit, none counts as free. */
 const CRITICAL_SHARE = 0.95;
 /** A node that is short of memory collects garbage each time its data have shrunk by this share. */
 const COLLECT_SHARE = 0.05;
 /** The limit of a cgroup can change while the node runs, but reading it takes several files. */
 const GROUP_LIMIT_MS = 2_000;
+
+/** A node that starts again in the same process replaces its monitor, and with it this observer. */
+let collections: PerformanceObserver | null = null;
 
 /** Create it before the node loads its data, since it measures what an empty node uses. */
 export class MemoryLimitMonitor {
@@ -38,6 +37,7 @@ export class MemoryLimitMonitor {
   /** Maximum size of a file that this process may write, in bytes; null for no limit. A snapshot must fit into one file. */
   readonly fileBytes: number | null;
   readonly #reusable = new Map<string, ReusableMemory>();
+  readonly #young = new YoungGeneration();
   /** The largest size of the data since the last collection. */
   #uncollectedPeakBytes = 0;
   /** Stands in while the process can open no file. */
@@ -53,6 +53,10 @@ export class MemoryLimitMonitor {
       return limitBytes === null ? [] : [{ limit, counter, limitBytes, baseBytes: counterIn(status, counter) }];
     });
     this.fileBytes = limitIn(limits, 'Max file size');
+    // The young generation grows only in a collection, and that can happen while nothing asks for `uses`.
+    collections?.disconnect();
+    collections = this.#processLimits.length === 0 ? null : new PerformanceObserver(() => this.#checkYoungGeneration());
+    collections?.observe({ type: 'gc' });
   }
 
   /** The used memory and the expected file size, each with its limit. A snapshot stores `dataBytes` in one file. */
@@ -61,8 +65,8 @@ export class MemoryLimitMonitor {
     const groupBytes = this.#readGroupLimit();
     const isConstrained = groupBytes < machineBytes;
     const heap = getHeapStatistics();
-    const status = readProcFile('self/status').toString() || this.#lastStatus;
-    this.#lastStatus = status;
+    const status = this.#readStatus();
+    this.#young.measure(measureYoungBytes());
     const arrayBuffers = measureBufferBytes();
     const memory = {
       limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
@@ -75,12 +79,12 @@ export class MemoryLimitMonitor {
       limitBytes: limitBytes - baseBytes,
     }));
     const uses = [
-      this.#withoutFreeMemory(memory, arrayBuffers * this.#nodesHere),
+      this.#adjust(memory, arrayBuffers, this.#nodesHere),
       { limit: "V8's heap", usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit },
       ...(this.fileBytes === null
         ? []
         : [{ limit: 'the size of a file (ulimit -f)', usedBytes: dataBytes, limitBytes: this.fileBytes, isFileSize: true }]),
-      ...processUses.map((use) => this.#withoutFreeMemory(use, arrayBuffers)),
+      ...processUses.map((use) => this.#adjust(use, arrayBuffers, 1)),
     ];
     this.#collectDeletedData(dataBytes, uses);
     return uses;
@@ -90,18 +94,33 @@ export class MemoryLimitMonitor {
     void collectGarbage().then(done);
   }
 
+  #readStatus(): string {
+    this.#lastStatus = readProcFile('self/status').toString() || this.#lastStatus;
+    return this.#lastStatus;
+  }
+
+  #checkYoungGeneration(): void {
+    const status = this.#readStatus();
+    const freeBytes = Math.min(...this.#processLimits.map(({ counter, limitBytes }) => limitBytes - counterIn(status, counter)));
+    this.#young.measure(measureYoungBytes());
+    if (this.#young.mustShrink(freeBytes)) void collectGarbage();
+  }
+
   #readGroupLimit(): number {
     const now = performance.now();
     if (now - this.#group.readAt >= GROUP_LIMIT_MS) this.#group = { limitBytes: readMemoryLimitBytes(), readAt: now };
     return this.#group.limitBytes;
   }
 
-  #withoutFreeMemory(use: MemoryLimitUsage, bufferBytes: number): MemoryLimitUsage {
+  /** Takes off the memory that new values can reuse, and adds the young generation's reserve. `nodes` share the limit. */
+  #adjust(use: MemoryLimitUsage, bufferBytes: number, nodes: number): MemoryLimitUsage {
     const { limit, limitBytes, usedBytes } = use;
     const reusable = this.#reusable.get(limit) ?? new ReusableMemory();
     this.#reusable.set(limit, reusable);
-    const freeBytes = reusable.measure(usedBytes, bufferBytes);
-    return usedBytes >= CRITICAL_SHARE * limitBytes ? use : { ...use, usedBytes: usedBytes - freeBytes };
+    const freeBytes = reusable.measure(usedBytes, bufferBytes * nodes);
+    if (usedBytes >= CRITICAL_SHARE * limitBytes) return use;
+    const reserveBytes = nodes * this.#young.reserveBytes(limitBytes / nodes);
+    return { ...use, usedBytes: Math.min(limitBytes, usedBytes - freeBytes + reserveBytes) };
   }
 
   /** V8 does not collect the pages of deleted values by itself, least of all on a node that refuses writes and so is idle. */
@@ -125,10 +144,8 @@ export async function collectGarbage(): Promise<void> {
   session.disconnect();
 }
 
-function limitIn(limits: string, name: string): number | null {
-  const digits = new RegExp(`^${name} +(\\d+)`, 'm').exec(limits)?.[1];
-  return digits === undefined ? null : Number(digits);
-}
+const measureYoungBytes = (): number =>
+  getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0;
 
 /** Leaves out the pages of the program file: all nodes on a machine share those, and the system can reload them. */
 function privateBytes(status: string): number {

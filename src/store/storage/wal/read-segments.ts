@@ -14,29 +14,42 @@ interface Head {
   readonly header: LogSegmentHeader | null;
 }
 
+export interface LoadedLog {
+  readonly segments: readonly LoadedLogSegment[];
+  /** Earlier log segments, of which only the headers were read: the newest snapshot replaces their entries. */
+  readonly skipped: readonly LogSegmentHighestIndex[];
+  /** How many entries before the end of that snapshot to keep. */
+  readonly tailEntries: number;
+}
+
+/** During a start, an entry is in memory as a part of its file, in the log, and in the keys. */
+const COPIES_AT_START = 3;
+
 /**
  * Reads the log segments with these ascending numbers. A snapshot has the entries up to `covered`. Of those, only the tail for
- * lagging followers is read, which is limited in entries and in bytes. Of earlier segments only the headers are read.
+ * lagging followers is read, which is limited in entries and in bytes, and left out if the memory is short. Of earlier segments only
+ * the headers are read.
  */
-export function* readLogSegments(
-  context: DirectoryContext,
-  numbers: readonly number[],
-  covered: number,
-): Procedure<{ readonly segments: readonly LoadedLogSegment[]; readonly skipped: readonly LogSegmentHighestIndex[] }> {
-  const { disk, walDir, sizes, tailEntries } = context;
+export function* readLogSegments(context: DirectoryContext, numbers: readonly number[], covered: number): Procedure<LoadedLog> {
+  const { disk, walDir, sizes } = context;
   const tailSegments = Math.ceil(LIMITS.logTailKeptBytes / sizes.segmentBytes);
+  const fitsFrom = (position: number): boolean =>
+    covered === 0 || COPIES_AT_START * (numbers.length - Math.max(0, position)) * sizes.segmentBytes <= context.freeMemoryBytes();
   const heads: Head[] = [];
-  if (covered > tailEntries || numbers.length > tailSegments + 1) {
+  if (covered > context.tailEntries || numbers.length > tailSegments + 1 || !fitsFrom(0)) {
     for (const segment of numbers) heads.push(yield* readHead(context, segment));
   }
-  const firstRead = Math.max(positionOf(heads, covered - tailEntries), positionOf(heads, covered) - tailSegments);
+  const firstFor = (tail: number): number =>
+    Math.max(positionOf(heads, covered - tail), positionOf(heads, covered) - tailSegments);
+  const tailEntries = fitsFrom(firstFor(context.tailEntries)) ? context.tailEntries : 0;
+  const firstRead = firstFor(tailEntries);
   const skipped = segmentsBefore(heads, firstRead);
   const segments: LoadedLogSegment[] = [];
   for (const segment of numbers.slice(skipped.length)) {
     const file = `${walDir}/${logSegmentFileName(segment)}`;
     segments.push({ file, segment, bytes: yield* wait<Buffer>((done) => disk.read(file, done)) });
   }
-  return { segments, skipped };
+  return { segments, skipped, tailEntries };
 }
 
 /** The last segment that starts at entry `index` or before it; -1 if there is none. */
