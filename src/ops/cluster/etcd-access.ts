@@ -51,7 +51,7 @@ async function folderAccess(dir: string): Promise<EtcdAccess> {
   if (endpoints.length > 0) return { endpoints: [...new Set(endpoints)], authorityDir: dir };
   throw new ClusterError(
     `No node.json in ${dir} has etcdApi. Add "etcdApi": { "port": 2379 } to settings in its access.json, and run ` +
-      `${formatLine('argv', 'sync', [], { cluster: dir })}. Then copy each node.json to its machine, and restart the nodes.`,
+      `${formatLine('argv', 'sync', [], { cluster: dir })}. Then copy each node.json to its machine, and restart the nodes one at a time, each only after can-stop NODE succeeds.`,
   );
 }
 

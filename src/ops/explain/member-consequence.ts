@@ -60,7 +60,11 @@ function predictRemoval(status: ClusterStatus, node: NodeId): MemberChangeConseq
 function describeMove(status: ClusterStatus, { address, node }: MembershipChangeAction & { type: 'update-member' }): string {
   const position = address === null ? 'another port' : `${address.host}:${address.port}`;
   if (status.nodes.length === 1) return `${node} is the only node, so clients must be reconfigured to use ${position}`;
-  return `the other nodes will look for ${node} at ${position}`;
+  const voters = listVoters(status);
+  const { running } = computeConnectivity(status);
+  const isNeeded = voters.filter((id) => id !== node && running.has(id)).length < majority(voters.length);
+  const warning = voters.includes(node) && isNeeded ? ', and writes stop until it runs there' : '';
+  return `the other nodes will look for ${node} at ${position}${warning}`;
 }
 
 const isMember = ({ nodes }: ClusterStatus, name: string): boolean => nodes.some(({ id }) => id === name);

@@ -47,13 +47,15 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
 export async function runRenew({ io, globals, flags }: CliCommandInvocation<'renew'>): Promise<number> {
   const dir = folderOf(globals);
   const options = { renews: true, addedNames: parseHostNames(flags.hostName) };
-  const { access, deployment, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), options);
+  const { access, deployment, notes, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), options);
   await write();
   const byHand = "copy ca.crt, node.crt and node.key from each node's folder to its machine";
   const lines = [
     `renewed the certificates of the authority and of ${access.members.map(({ id }) => id).join(', ')} in ${dir}`,
+    ...notes,
     `Next, ${describeDelivery(deployment, dir) ?? byHand}.`,
     'If addresses or host names have changed, each node also needs its new node.json and a restart.',
+    'Restart nodes that serve one at a time, each only after can-stop NODE succeeds.',
     'Give ca.crt to the clients before their copy expires.',
   ];
   await printLinesOrJson(io, globals, lines, { ...access, dir: resolve(dir) });

@@ -8,6 +8,8 @@ export interface PlatformCommands {
   /** Kubernetes starts pods by itself, so its command shows why they do not start. */
   start(ids: readonly string[]): string;
   restart(id: string): string;
+  /** Waits until the other nodes can serve without this one, and fails if they cannot. It precedes each planned restart. */
+  canStop(id: string): string;
   /** Restarts a node without its data. Kubernetes deletes the volume; the others keep the old folder. */
   refill(id: string): string;
   /** Checks everything that the node's next start needs. */
@@ -16,11 +18,13 @@ export interface PlatformCommands {
 
 const MOVE_ASIDE = `-T --backup=numbered ${DATA_DIR} ${DATA_DIR}.old`;
 const checkIn = (folder: string): string => `node --config ${folder}/node.json --check`;
+const canStop = (id: string): string => `can-stop ${id} --wait 2m`;
 
-const SYSTEMD: PlatformCommands = {
+export const SYSTEMD: PlatformCommands = {
   logs: () => 'sudo journalctl -u raftkv -n 50',
   start: () => 'sudo systemctl start raftkv',
   restart: () => 'sudo systemctl restart raftkv',
+  canStop: (id) => `sudo raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}`,
   refill: () => `sudo systemctl stop raftkv && sudo mv ${MOVE_ASIDE} && sudo systemctl start raftkv`,
   check: () => `sudo -u raftkv raftkv-tui ${checkIn(CONFIG_DIR)}`,
 };
@@ -29,6 +33,7 @@ const COMPOSE: PlatformCommands = {
   logs: (ids) => `docker compose logs --tail 50 ${ids.join(' ')}`,
   start: (ids) => `docker compose up --detach ${ids.join(' ')}`,
   restart: (id) => `docker compose restart ${id}`,
+  canStop: (id) => `docker compose run --rm operator ${canStop(id)}`,
   refill: (id) =>
     `docker compose stop ${id} && docker compose run --rm --entrypoint mv ${id} ${MOVE_ASIDE} && ${COMPOSE.start([id])}`,
   check: (id) => `docker compose run --rm ${id} ${checkIn(CONFIG_DIR)}`,
@@ -42,6 +47,7 @@ export function platformCommands(deployment: Deployment): PlatformCommands {
     logs: (ids) => ids.map((id) => `${kubectl} logs --tail 50 ${podOf(id)}`).join('; '),
     start: (ids) => `${kubectl} describe pod ${ids.map(podOf).join(' ')}`,
     restart,
+    canStop: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}/${podOf(id)}`,
     refill: (id) => `${kubectl} delete pvc data-${podOf(id)} --wait=false && ${restart(id)}`,
     check: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${checkIn(`${CONFIG_DIR}/${podOf(id)}`)}`,
   };

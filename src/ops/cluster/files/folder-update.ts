@@ -14,7 +14,9 @@ import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config
 import type { MemberStatus } from '../../../store/replica/status.ts';
 import { deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
 import { assertPodsFit } from '../deployment/kubernetes.ts';
+import type { DeploymentFile } from '../deployment/layout.ts';
 import type { Deployment } from '../deployment/platform.ts';
+import { describeRestarts } from '../deployment/restart-notes.ts';
 import { moveDataAside } from '../recovery/replace-data.ts';
 import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
@@ -93,6 +95,7 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
   const configs = access.members.flatMap(({ id }) => changes.find(({ member }) => member.id === id)?.config ?? []);
   const files = deploymentFiles(deployment, configs, { hasLimitedTokens: existsSync(join(dir, LIMITED_TOKEN_FILE)) });
   const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(source) : [];
+  const rolloutNotes = await describeRollout(source, files);
   const write = async (): Promise<void> => {
     await writeIfChanged(paths.authority(dir), source.ca);
     for (const writeNode of writes) await writeNode?.();
@@ -104,7 +107,7 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
-  return { access, deployment, notes: [...settings.notes, ...tokenNotes, ...describeRollout(source)], write };
+  return { access, deployment, notes: [...settings.notes, ...rolloutNotes, ...tokenNotes], write };
 }
 
 function planDeployment(
@@ -120,10 +123,16 @@ function planDeployment(
   return { ...found, learners: current.length === 0 ? undefined : current };
 }
 
-function describeRollout({ deployment, dir, previous }: Source): readonly string[] {
-  if (previous === undefined || deployment?.platform !== 'kubernetes' || deployment.fixedTemplate === true) return [];
+async function describeRollout({ access, deployment, dir }: Source, files: readonly DeploymentFile[]): Promise<readonly string[]> {
+  if (deployment === null || !isInContainers(deployment)) return [];
+  const notes: string[] = [];
+  for (const { path, text: after } of files.filter(({ isEditable }) => !isEditable)) {
+    const before = await read(join(dir, path)).catch(() => null);
+    if (before !== null) notes.push(...describeRestarts(deployment, access.clusterName, { path, before, after }));
+  }
+  if (notes.length === 0 || deployment.platform !== 'kubernetes' || deployment.fixedTemplate === true) return notes;
   return [
-    'Applying this folder restarts every pod, so first wait until all members that have a pod are ready.',
+    ...notes,
     `To make that the last such restart, add "fixedTemplate": true to ${paths.deployment(dir)}, and run sync --offline before you apply it.`,
   ];
 }

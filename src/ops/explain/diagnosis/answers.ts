@@ -99,7 +99,7 @@ function describeOtherMember(cluster: ClusterStatus, id: NodeId): Displacement |
     return { severity: 'error', text: `At ${address}, the address of ${id}, ${other} answers.`, remedy: [check] };
   const text = `The certificate of ${other} answers at ${address}: either that address leads to ${other}, or ${id} has the files of ${other}.`;
   const replace = {
-    ...replaceFiles(cluster, [id], ['node.json', ...CERTIFICATE_FILES], 'restart'),
+    ...replaceFiles(cluster, [id], ['node.json', ...CERTIFICATE_FILES], 'repair'),
     when: `if it leads to ${id}`,
   };
   return { severity: 'error', text, remedy: [check, replace] };

@@ -4,7 +4,7 @@ import { formatWithCommas } from '../../../base/text/wording.ts';
 import { describeLimit, LIMIT_SETTINGS, type LimitName } from '../../../store/net/client-limit.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
-import { isLocal, onMachines } from './remedies.ts';
+import { describePlannedRestart, isLocal, onMachines } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 const NEAR_SHARE = 0.9;
@@ -41,7 +41,7 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
     remedy: [
       ...(isLocal(cluster)
         ? [byHand(raise[source]), runCommand('restart', id)]
-        : [onMachines(cluster, [id], `${raise[source]}, then restart ${id}`)]),
+        : [onMachines(cluster, [id], `${raise[source]}, then ${describePlannedRestart(cluster, [id])}`)]),
       { ...byHand(OVERLOADS[name].remedy), when: 'if some are not needed' },
     ],
   };

@@ -223,7 +223,7 @@ function findUntrustedCertificates(cluster: ClusterStatus, failed: readonly Fail
     }
     const answers = describeAllAnswers(cluster, nodes);
     const text = `The certificate or the ca.crt of ${list(nodes)} is from another authority, or lacks a part of the chain`;
-    const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'restart');
+    const replace = replaceFiles(cluster, nodes, CERTIFICATE_FILES, 'repair');
     // A node that this program does not trust either cannot prove which cluster it belongs to.
     if (cluster.nodes.some((node) => nodes.includes(node.id) && isReporting(node)) || answers.length === 0)
       return { ...finding, nodes, text: `${text}.`, evidence: [...answers, ...evidence], remedy: [replace] };

@@ -5,7 +5,7 @@ import type { ClusterSettings } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { describeSetting, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { isLocal, onMachines, RELOAD_NOTE, replaceFiles } from './remedies.ts';
+import { describePlannedRestart, isLocal, onMachines, RELOAD_NOTE, replaceFiles } from './remedies.ts';
 import { isReporting } from './reports.ts';
 
 type Kind = CredentialFingerprint['kind'];
@@ -53,7 +53,11 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
   const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
   // `start` writes each node.json of a local cluster from its cluster.json.
   if (isLocal(cluster)) return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
-  const restart = ids.length === 1 ? `restart ${ids[0]}` : 'restart them one at a time';
+  // Nodes that disagree on leaseReads refuse each other.
+  const restart =
+    name === 'leaseReads' && ids.length > 1
+      ? 'restart them all at once, which stops writes for a moment'
+      : describePlannedRestart(cluster, ids);
   const remedy = [
     onMachines(cluster, ids, `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`),
     ...(home === undefined

@@ -8,7 +8,7 @@ import type { DiskSpace } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
-import { onMachines, refillNodes } from './remedies.ts';
+import { isLocal, onMachines, refillNodes } from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 const GIB = 1_024 ** 3;
@@ -102,7 +102,7 @@ function findDamagedFiles(cluster: ClusterStatus, node: ReportingNode): Finding 
   const handOver = id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
   const remedy =
     intact.length >= majority(voters.length)
-      ? [...handOver, ...refillNodes(cluster, [id])]
+      ? [...handOver, ...(isLocal(cluster) ? [] : [runCommand('can-stop', id)]), ...refillNodes(cluster, [id])]
       : [
           runCommand('backup', 'rescue.backup'),
           byHand('restart no node until you have that backup; then restore it as a new cluster'),

@@ -4,7 +4,7 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { hostOf, isLocal, onMachines } from './remedies.ts';
+import { describePlannedRestart, hostOf, isLocal, onMachines } from './remedies.ts';
 import { isReporting, reportOn } from './reports.ts';
 
 export function findReportedByPeers(cluster: ClusterStatus): readonly Finding[] {
@@ -19,7 +19,7 @@ function findFileShortage(cluster: ClusterStatus, node: ObservedNode): Finding |
     `${id} has reported it${peers.length === 0 ? '' : ` to ${list(peers)}`}.`,
     ...(silence === undefined ? [] : [`This program cannot connect to it: ${withoutTlsHint(silence)}.`]),
   ];
-  const raise = `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n), then restart ${id}`;
+  const raise = `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n), then ${describePlannedRestart(cluster, [id])}`;
   const text = `${id} is out of file descriptors: it accepts no new connections.`;
   return { kind: 'open-files', severity: 'error', nodes: [id], text, evidence, remedy: [onMachines(cluster, [id], raise)] };
 }

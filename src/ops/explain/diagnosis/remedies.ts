@@ -5,6 +5,7 @@ import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { isVerdict } from '../../../store/replica/halt.ts';
 import { platformCommands } from '../../cluster/deployment/platform-commands.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
+import { listVoters } from '../connectivity.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
 import { findRefuser, isInOldCluster, isReporting, type ReportingNode } from './reports.ts';
@@ -69,21 +70,41 @@ export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): rea
 
 export const RELOAD_NOTE = 'nodes load such files by themselves, but release 0.4.0 or older needs SIGHUP';
 
-/** Gives running nodes the files of the operator's folder. Another authority or node.json needs a restart. */
+/**
+ * Gives running nodes the files of the operator's folder. Another authority or node.json needs a restart, which is a `repair` if
+ * the nodes do not serve without those files.
+ */
 export function replaceFiles(
   cluster: ClusterStatus,
   ids: readonly string[],
   files: readonly string[],
-  then: 'reload' | 'restart' = 'reload',
+  then: 'reload' | 'restart' | 'repair' = 'reload',
 ): RemedyStep {
   const delivery = describeDelivery(cluster, ids, files);
   if (then === 'reload') return onPlatform(cluster, ids, `${delivery}; ${RELOAD_NOTE}`);
-  const order = ids.length === 1 ? '' : ', one at a time';
-  return onPlatform(
-    cluster,
-    ids,
-    `${delivery}, then restart ${joinWithConjunction(ids)}${order}${formatRestartCommand(cluster, ids)}`,
-  );
+  return onPlatform(cluster, ids, `${delivery}, then ${(then === 'repair' ? describeRestart : describePlannedRestart)(cluster, ids)}`);
+}
+
+/** Says how to restart nodes that serve, without costing the quorum. On a local cluster, the command `restart` checks that itself. */
+export function describePlannedRestart(cluster: ClusterStatus, ids: readonly string[]): string {
+  const restart = describeRestart(cluster, ids);
+  if (isLocal(cluster) || cluster.leader === null) return restart;
+  const voters: readonly string[] = listVoters(cluster);
+  if (voters.length <= 2 && ids.some((id) => voters.includes(id))) return `${restart}; writes stop while a voter is down`;
+  // `can-stop` counts no such node, so it would refuse the very restarts that end the shortage.
+  if (cluster.nodes.some(({ status }) => status?.shortage?.kind === 'memory' && status.shortage.refusesWrites))
+    return `${restart}, but only while status shows all other nodes up`;
+  const id = nameOrPlaceholder(ids);
+  const commands = cluster.deployment === undefined ? null : platformCommands(cluster.deployment);
+  const line = commands === null ? '' : ` (${commands.canStop(id)} && ${commands.restart(id)})`;
+  return `restart ${joinWithConjunction(ids)}${ids.length === 1 ? '' : ' one at a time, each'} only after can-stop ${id} succeeds${line}`;
+}
+
+const nameOrPlaceholder = (ids: readonly string[]): string => (ids.length === 1 ? ids.join() : 'NODE');
+
+function describeRestart({ deployment }: ClusterStatus, ids: readonly string[]): string {
+  const line = deployment === undefined ? '' : ` (${platformCommands(deployment).restart(nameOrPlaceholder(ids))})`;
+  return `restart ${joinWithConjunction(ids)}${ids.length === 1 ? '' : ', one at a time'}${line}`;
 }
 
 function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: readonly string[], files: readonly string[]): string {
@@ -96,11 +117,6 @@ function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: reado
     return `run kubectl apply -k ${quoteForUserShell(operatorDir ?? '.')} to deliver ${names}`;
   const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
   return deployment === undefined ? replace : `${replace}, by copying the node's folder there and running its install.sh`;
-}
-
-function formatRestartCommand({ deployment }: ClusterStatus, ids: readonly string[]): string {
-  if (deployment === undefined) return '';
-  return ` (${platformCommands(deployment).restart(ids.length === 1 ? ids.join() : 'NODE')})`;
 }
 
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];

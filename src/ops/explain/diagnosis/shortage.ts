@@ -5,7 +5,7 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { shortageKind } from '../node-texts.ts';
-import { onMachines } from './remedies.ts';
+import { describePlannedRestart, onMachines } from './remedies.ts';
 import type { ReportingNode } from './reports.ts';
 
 /** Freeing a part that takes less than this share of a node's memory would not end a shortage. */
@@ -84,7 +84,9 @@ function describeGroup({ id, status: { groupMemory } }: ReportingNode): readonly
 }
 
 /** Each node.json is written from the file that the step names. */
-function changeSetting({ dir, operatorDir = "the operator's folder" }: ClusterStatus, change: string): RemedyStep {
+function changeSetting(cluster: ClusterStatus, change: string): RemedyStep {
+  const { dir, nodes, operatorDir = "the operator's folder" } = cluster;
   if (dir !== null) return byHand(`${change} ${dir}/cluster.json, then stop and start the cluster`);
-  return byHand(`${change} access.json of ${operatorDir}, run sync, copy each node.json, and restart the nodes one at a time`);
+  const restart = describePlannedRestart(cluster, nodes.map(({ id }) => id));
+  return byHand(`${change} access.json of ${operatorDir}, run sync, copy each node.json, and ${restart}`);
 }

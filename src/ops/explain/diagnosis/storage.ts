@@ -13,7 +13,7 @@ import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
 import { isOfNewerRelease, listAwaited } from '../node-texts.ts';
-import { onMachines, onPlatform, startNodes } from './remedies.ts';
+import { describePlannedRestart, onMachines, onPlatform, startNodes } from './remedies.ts';
 import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, needsStart, type ReportingNode } from './reports.ts';
 import { findShortage } from './shortage.ts';
 
@@ -185,7 +185,7 @@ function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNo
     'In the first term, a leader of release 0.5.0 or one with a larger snapshotEntries can cause this. An election ends it.',
   ];
   const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
-  const remedy = [successor === undefined ? onMachines(cluster, [id], `restart ${id}`) : runCommand('transfer', successor)];
+  const remedy = [successor === undefined ? onMachines(cluster, [id], describePlannedRestart(cluster, [id])) : runCommand('transfer', successor)];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `A snapshot of ${id} is overdue.`, evidence, remedy };
 }
 

@@ -6,6 +6,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { applyCommands, retireCommand } from '../../../../src/ops/cluster/deployment/deployment.ts';
 import { nextMemberId, podOf, recognizePods } from '../../../../src/ops/cluster/deployment/pod-names.ts';
 import { createFolderDialer } from '../../../../src/ops/cluster/deployment/published-ports.ts';
 import { planFolderUpdate } from '../../../../src/ops/cluster/files/folder-update.ts';
@@ -166,6 +167,30 @@ it('keeps the layout of a StatefulSet of release 0.5.0, and warns of its restart
   writeFileSync(at('deployment.json'), '{"platform":"kubernetes","namespace":"shop"}');
   expect((await changeMembers(...pods(0, 1))).join()).toContain('restarts every pod');
   expect(text('kustomization.yaml')).not.toMatch(/optional|kv-2|limited|PodDisruptionBudget/);
+});
+
+it('warns of those restarts when the first limited token changes the template too, and says how to prevent them', async () => {
+  await init('--for kubernetes --namespace shop --nodes 1');
+  writeFileSync(at('deployment.json'), '{"platform":"kubernetes","namespace":"shop"}');
+  const sync = async () => (await cli('sync --offline --cluster', at(''))).out;
+  await sync();
+  expect(await sync()).not.toContain('restarts');
+  const printed = (await cli('token add billing --read a --cluster', at(''))).out + (await sync());
+  expect(printed).toMatch(/restarts every pod.*patch statefulset kv .*OnDelete.*can-stop POD .* && kubectl -n shop delete pod POD/s);
+});
+
+it('warns if sync changes the services of running nodes, but not of a new or removed one', async () => {
+  await init('--for compose');
+  expect(await changeMembers('n1=n1:7001', 'n2=n2:7002', 'n4=n4:7004')).toEqual([]);
+  writeFileSync(at('compose.yaml'), text('compose.yaml').replaceAll('start_period: 15m', 'start_period: 30s'));
+  const { out } = await cli('sync --offline --cluster', at(''));
+  expect(out).toMatch(/restart them all at once.*can-stop NODE --wait 2m && docker compose up --detach --wait NODE/s);
+});
+
+it('advises Compose lines for member changes that touch no other running service', () => {
+  const [compose, n4] = [{ platform: 'compose' } as const, { id: 'n4', host: 'n4', port: 7004 }];
+  expect(applyCommands(compose, 'dev', [n4])).toEqual(['(cd dev && docker compose up --detach n4)']);
+  expect(retireCommand(compose, '/cluster', n4)).toBe('docker compose up --detach --no-recreate --remove-orphans');
 });
 
 it('names the Compose project of a new folder for good, and never that of an older one', async () => {

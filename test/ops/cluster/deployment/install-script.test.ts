@@ -75,7 +75,7 @@ function createMachine(isRunning: boolean) {
 // A case runs the script some thirty times, which starts over a thousand processes.
 describe.runIf(process.platform === 'linux')('install.sh', { timeout: 300_000 }, () => {
   it.each([
-    ['updates a running node', true, /^Updated.* Its settings apply after/],
+    ['updates a running node', true, /^Updated.* Its settings apply after.*can-stop \S+ .* && sudo systemctl restart/s],
     ['installs restored data', false, /^Started/],
   ])('leaves whole files if the power fails while it %s, and finishes when it runs again', async (_, isRunning, success) => {
     const settings = SECRETS.map((name) => `etc/raftkv/${name}`);

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
-import { refillNodes } from '../../../../src/ops/explain/diagnosis/remedies.ts';
+import { describePlannedRestart, refillNodes, replaceFiles } from '../../../../src/ops/explain/diagnosis/remedies.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
@@ -79,4 +79,22 @@ it('offers an empty store only when every member answers without data', () => {
   const fix = examine(withNode(empty, 'n3', { state: 'down' }, null))[0]?.fix;
   expect(fix).toContain('docker compose up --detach n3');
   expect(fix).not.toContain('--empty');
+});
+
+it.each<readonly [ClusterStatus['deployment'], string]>([
+  [{ platform: 'systemd' }, ' (sudo raftkv-tui can-stop NODE --wait 2m --cluster /etc/raftkv && sudo systemctl restart raftkv)'],
+  [{ platform: 'compose' }, ' (docker compose run --rm operator can-stop NODE --wait 2m && docker compose restart NODE)'],
+  [KUBERNETES, ' (kubectl -n shop exec NODE -- raftkv-tui can-stop NODE --wait 2m --cluster /etc/raftkv/NODE && kubectl -n shop delete pod NODE)'],
+  [undefined, ''],
+])('checks the quorum before each planned restart on %j, but not before a repair', (deployment, line) => {
+  const cluster = { ...three, deployment };
+  const planned = `restart n1 and n2 one at a time, each only after can-stop NODE succeeds${line}`;
+  expect(replaceFiles(cluster, ['n1', 'n2'], ['node.json'], 'restart')).toMatchObject({ text: expect.stringContaining(planned) });
+  expect(JSON.stringify(replaceFiles(cluster, ['n1'], ['node.json'], 'repair'))).not.toContain('can-stop');
+});
+
+it('advises no check that could never succeed', () => {
+  expect(describePlannedRestart({ ...fakeClusterStatus(2), dir: null }, ['n2'])).toBe('restart n2; writes stop while a voter is down');
+  const full = withNode(three, 'n3', {}, { shortage: { kind: 'memory', refusesWrites: true, detail: '' } });
+  expect(describePlannedRestart(full, ['n2'])).toBe('restart n2, but only while status shows all other nodes up');
 });
