@@ -18,6 +18,7 @@ const PLAIN = {
   hardship: null,
   bursts: false,
   aged: false,
+  littleMemory: false,
   shortPauses: false,
   variesClients: false,
 } as const;

@@ -1,5 +1,6 @@
 /** Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster violates an invariant. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -7,6 +8,7 @@ import type { KvCommand, KvCommandReply, SessionRequestId, StoredKeyValue } from
 import { KvMachine } from '../../store/kv/machine.ts';
 import { createEmptyParts } from '../../store/kv/machine-parts.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
+import { estimateReplyUtf16Units, NEGLIGIBLE_UNITS } from '../../store/kv/session-table.ts';
 import { InvariantChecker } from '../../store/raft/invariants/invariant-checker.ts';
 import type { ClusterInvariantId } from '../../store/raft/invariants/invariant-list.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
@@ -14,8 +16,10 @@ import type { LogEntry, LogEntryId } from '../../store/raft/stored-state.ts';
 import type { ReplicaOptions } from '../../store/replica/options.ts';
 import type { RecoveredNodeState } from '../../store/replica/ports.ts';
 import type { Replica } from '../../store/replica/replica.ts';
+import { AGED_SESSION_LIMITS } from './clients/aged-limits.ts';
 import { SIM_ALL_KEYS_QUERY } from './clients/history.ts';
 import { StoreModel } from './clients/store-model.ts';
+import { DeletionMonitor } from './deletion-monitor.ts';
 import { FeatureMonitor } from './feature-monitor.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import type { SimNode } from './machine/node.ts';
@@ -51,8 +55,12 @@ export class SimInvariantMonitor {
   readonly #acknowledgements = new Map<NodeId, { readonly term: Term; readonly matched: LogIndex }>();
   /** The applied index at which each node's history was last checked. Most turns apply nothing and need no check. */
   readonly #lookedBack = new Map<NodeId, LogIndex>();
-  /** Whether the simulated store may drop sessions and replies that clients still use, because the session limits are small. */
-  readonly #mayForget: boolean;
+  /** Which sessions in use may expire, because the session limits are small. Aged clusters have room for small replies. */
+  readonly #mayExpire: 'none' | 'with-large-replies' | 'all';
+  readonly #withLargeReplies = new Set<number>();
+  readonly #deletions = new DeletionMonitor();
+  /** The newest revision that a node with little memory has dropped early. Its snapshots pass that loss on. */
+  #trimmedUpTo = 0;
   /** The first committed entry of the newest term. */
   #termStart: LogEntryId | null = null;
   /** The highest store revision that a finished operation of a simulated client has seen. Later reads must not be older. */
@@ -67,8 +75,14 @@ export class SimInvariantMonitor {
     this.#reference = new KvMachine(createEmptyParts(sessionLimits));
     this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
-    this.#mayForget =
+    const isSmall =
       sessions < LIMITS.sessions || sessionReplies < LIMITS.sessionReplies || sessionReplyUnits < LIMITS.sessionReplyUnits;
+    if (isDeepStrictEqual(sessionLimits, AGED_SESSION_LIMITS)) this.#mayExpire = 'with-large-replies';
+    else this.#mayExpire = isSmall ? 'all' : 'none';
+  }
+
+  get hasTrimmed(): boolean {
+    return this.#trimmedUpTo > 0;
   }
 
   get newestRevision(): number {
@@ -158,15 +172,19 @@ export class SimInvariantMonitor {
       const commands = this.model.apply(entry);
       for (const each of commands) this.features.committed(each, status, commands.length > 1);
       this.#checkAppendedOnce(entry, commands);
-      this.#noteWrites(entry, commands);
       const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
       if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
       if (entry.kind === 'command') this.#reference.applyEntry(entry.index, entry.data, entry.time);
+      this.#noteWrites(entry, commands);
+      this.#deletions.committed(this.#reference.history);
       this.#checker.applied(REFERENCE, entry.index, this.#reference.hash());
     }
     if (this.features.mayWithholdHistory(status)) this.mayLoseHistory();
-    const { appliedIndex } = replica;
+    const { appliedIndex, machine } = replica;
+    if (node.hasLittleMemory && machine.compactedBelow > Math.max(this.#reference.compactedBelow, this.#mayLackUpTo))
+      this.#trimmedUpTo = Math.max(this.#trimmedUpTo, machine.compactedBelow);
+    this.#deletions.check(id, machine.history);
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
     if (appliedIndex === this.#lookedBack.get(id)) return;
@@ -177,8 +195,19 @@ export class SimInvariantMonitor {
   #noteWrites({ index }: LogEntryId, commands: readonly KvCommand[]): void {
     for (const [position, command] of commands.entries()) {
       const reply = this.model.repliesAt(index)[position];
-      if (reply !== undefined) this.refusals.committed(command, reply, hasChanged(reply));
+      if (reply === undefined) continue;
+      this.refusals.committed(command, reply, hasChanged(reply));
+      const request = command.type === 'open-session' ? null : command.request;
+      if (request !== null && this.#mayExpire === 'with-large-replies') this.#noteReplySize(request, reply);
     }
+  }
+
+  /** A reply of any size counts as large if the writes in flight have left no room for it. */
+  #noteReplySize({ session, sequence }: SessionRequestId, reply: KvCommandReply): void {
+    if (estimateReplyUtf16Units(reply) === 0) return;
+    const isKept = this.#reference.keptReply(session, sequence)?.reply.type === reply.type;
+    const keptUnits = this.#reference.keptReplies.unitsBetween(session, 0, Number.POSITIVE_INFINITY);
+    if (!isKept || keptUnits > NEGLIGIBLE_UNITS) this.#withLargeReplies.add(session);
   }
 
   #onLeaseEnd(lease: number, { index, term }: LogEntry): void {
@@ -192,7 +221,7 @@ export class SimInvariantMonitor {
    */
   #checkPast(id: NodeId, { appliedIndex, machine: { history } }: Replica): void {
     const { compactedBelow, newest } = history;
-    const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo);
+    const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo, this.#trimmedUpTo);
     assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({ id, compactedBelow, expected }));
     const { knownAfter } = history.deletedRanges;
     const knowsDeletions = knownAfter <= Math.max(this.#reference.history.deletedRanges.knownAfter, this.#mayLackUpTo);
@@ -234,7 +263,11 @@ export class SimInvariantMonitor {
 
   /** Called when a write that its caller still waits for gets SESSION_EXPIRED. */
   sessionExpired(request: SessionRequestId): void {
-    assert(this.#mayForget, 'a session in use does not expire', () => request);
+    const { session } = request;
+    // The programs that age a cluster push the sessions of idle clients out of the table.
+    const hasGivenWay = this.#withLargeReplies.has(session) || !this.model.hasSession(session);
+    const mayExpire = this.#mayExpire === 'with-large-replies' ? hasGivenWay : this.#mayExpire === 'all';
+    assert(mayExpire, 'a session in use does not expire', () => request);
   }
 
   /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */

@@ -11,7 +11,7 @@ import {
   TRANSACTIONS_RAFT_FEATURE,
   WIDE_RAFT_FEATURE,
 } from '../../store/raft/members/features.ts';
-import { AGED_SESSION_LIMITS } from './clients/aged-load.ts';
+import { AGED_SESSION_LIMITS } from './clients/aged-limits.ts';
 import { USUAL_BURST_BYTES } from './clients/bursts/burst-writes.ts';
 import { drawLimitedTokens } from './clients/client-settings.ts';
 import { drawLastClientFault, type LastClientFault } from './clients/programs/program-load.ts';
@@ -61,6 +61,8 @@ export interface SimOptions {
   readonly bursts?: boolean;
   /** Whether ended clients fill the sessions, the kept replies and the history before the faults begin (clients/aged-load.ts). */
   readonly aged?: boolean;
+  /** The nodes that shorten their log and their history for lack of memory (machine/memory.ts). */
+  readonly littleMemory?: readonly string[];
   /** Whether about half of the clients have a limited token, and about half end their calls by a signal (client-settings.ts). */
   readonly variesClients: boolean;
   /** The deadline of each call of a caller. */
@@ -141,6 +143,8 @@ export interface SimOptionOverrides {
   readonly hardship?: Hardship | null;
   /** Whether the cluster is aged: in every seed that allows it (true), in none (false), or in some (absent). */
   readonly aged?: boolean;
+  /** Whether most nodes have little memory: in every seed (true), in none (false), or in some (absent). */
+  readonly littleMemory?: boolean;
   /** Default: most seeds have bursts. */
   readonly bursts?: boolean;
   /** Default: some seeds have short pauses. */
@@ -230,7 +234,14 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides);
+  return addLittleMemory(addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides), overrides);
+}
+
+function addLittleMemory(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
+  const random = createSeededRandom(options.seed).fork('little memory');
+  const isDrawn = random.next() < 0.1;
+  if (!(overrides.littleMemory ?? isDrawn)) return options;
+  return { ...options, littleMemory: createSimNodeIds(options.nodes).filter((_, at) => at === 0 || random.next() < 0.6) };
 }
 
 /** Only a cluster that serves before its faults can age. A seed that has drawn its own limits keeps them. */
@@ -487,6 +498,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ['limited tokens', describeLimitedTokens(options)],
     ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
     ['aged', options.aged ? 'yes' : 'no'],
+    ['little memory', options.littleMemory?.join(', ') ?? 'none'],
     ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],

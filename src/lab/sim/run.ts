@@ -71,6 +71,8 @@ export interface SimStatistics {
   /** Number of simulated nodes' logs that were found damaged, and number of those that were restored from other nodes. */
   readonly repairs: { readonly begun: number; readonly done: number };
   readonly snapshots: { readonly taken: number; readonly installed: number };
+  /** Whether a node has dropped revisions for lack of memory. */
+  readonly hasTrimmed: boolean;
   readonly messages: number;
   /** Virtual time from the end of all faults until every client had a new success; null if that never happened. */
   readonly progressMs: number | null;
@@ -149,6 +151,7 @@ class Simulation {
       ...(ports !== null && { etcdApiOf: (owner) => ports.hostOf(owner) }),
       ...parts,
       quotaBytes: options.quotaBytes,
+      littleMemory: options.littleMemory,
       limitedTokens: drawLimitedTokens(options),
       distances: options.distances,
       cutsAreFirewalls: options.cutsAreFirewalls,
@@ -500,6 +503,7 @@ class Simulation {
       restarts: this.#cluster.ends,
       repairs: this.#cluster.repairs,
       snapshots: this.#cluster.snapshots,
+      hasTrimmed: this.#cluster.referee.hasTrimmed,
       messages: this.#cluster.network.sent,
       progressMs: this.#progressMs,
       convergenceMs: this.#convergenceMs,

@@ -43,7 +43,7 @@ export interface ClientSessionRecord {
 export const UNITS_PER_RESULT = 16;
 const UNITS_PER_ROW = 64;
 /** Replies up to this size are smaller than the log entry that would free them. */
-const NEGLIGIBLE_UNITS = 32;
+export const NEGLIGIBLE_UNITS = 32;
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 

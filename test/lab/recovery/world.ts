@@ -12,6 +12,7 @@ import { SimClock } from '../../../src/lab/sim/machine/clock.ts';
 import { SimDisk } from '../../../src/lab/sim/machine/disk.ts';
 import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { createSimHost, loadSimConfig, SIM_TOKENS } from '../../../src/lab/sim/machine/host.ts';
+import { AMPLE_MEMORY } from '../../../src/lab/sim/machine/memory.ts';
 import { SimNetwork } from '../../../src/lab/sim/machine/network.ts';
 import { simUrlOf } from '../../../src/lab/sim/machine/node-settings.ts';
 import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
@@ -173,6 +174,7 @@ export class Machine {
     const host = createSimHost({
       self,
       probe,
+      memory: AMPLE_MEMORY,
       ports: world.network.ports,
       disk: this.disk,
       random: world.random.fork(String(world.random.next())),

@@ -45,7 +45,13 @@ describe('a kept seed', () => {
     async (file) => {
       const { seed, overrides, schedule } = read(file);
       const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
-      const options = generateSimOptions(seed, { aged: false, variesClients: false, shortPauses: false, ...chosen });
+      const options = generateSimOptions(seed, {
+        aged: false,
+        littleMemory: false,
+        variesClients: false,
+        shortPauses: false,
+        ...chosen,
+      });
       const shrunk = schedule === null ? [] : [{ options, schedule }];
       for (const setting of searchCases([...shrunk, { options }], shrunk)) {
         const { failure, figures } = await simulateCluster(setting);

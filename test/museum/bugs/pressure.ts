@@ -36,6 +36,30 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     caught: { by: 'simulation', breaks: /^ended clients leave room/, isOrdinary: true, suits: ({ aged }) => aged === true },
   },
   {
+    name: 'trim-forgets-deletions',
+    title: 'A node that is short of memory drops revisions without noting their deletions, so quiet watches miss them',
+    source: 'docs/decisions/0021-quiet-watches.md',
+    edits: [
+      {
+        file: 'store/kv/history.ts',
+        find: 'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor();',
+        replace: 'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor(this.#units <= limits.units);',
+      },
+      { file: 'store/kv/history.ts', find: '  #raiseFloor(): void {', replace: '  #raiseFloor(isTrim = false): void {' },
+      {
+        file: 'store/kv/history.ts',
+        find: 'this.#noteDeletedRanges(at, count);',
+        replace: 'if (!isTrim) this.#noteDeletedRanges(at, count);',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /^a watch can learn of the deletions/,
+      isOrdinary: true,
+      suits: ({ littleMemory }) => littleMemory !== undefined,
+    },
+  },
+  {
     name: 'retry-appended-again',
     title: 'The leader forgets an entry when its call times out, and appends the retry too',
     source: 'release 0.5.0',

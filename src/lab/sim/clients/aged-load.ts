@@ -6,16 +6,9 @@ import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { ClientSessionLimits } from '../../../store/kv/session-table.ts';
 import type { SimCluster } from '../machine/cluster.ts';
+import { AGED_SESSION_LIMITS } from './aged-limits.ts';
 import { ClientMachine, type RequestTap } from './client-machine.ts';
-
-/** Smaller than on a real node, since simulated nodes write and send snapshots all the time. */
-export const AGED_SESSION_LIMITS: ClientSessionLimits = {
-  sessions: 32,
-  sessionReplies: LIMITS.sessionReplies,
-  sessionReplyUnits: 2_000,
-};
 
 const PROGRAMS_AT_ONCE = 8;
 const LEFT_UNITS = 100;

@@ -186,7 +186,12 @@ export class SimCaller {
       },
       onRefused: (request, { kind, outcome }) => {
         if (this.#current !== operation || operation.sent?.request !== request) return;
-        if (kind === 'SESSION_EXPIRED') cluster.referee.sessionExpired(request);
+        try {
+          if (kind === 'SESSION_EXPIRED') cluster.referee.sessionExpired(request);
+        } catch (violation) {
+          // The client must not catch what the check throws.
+          cluster.queue.fail(violation);
+        }
         if (outcome === 'definite' && random.next() < this.#behaviour.meekness) this.#options.client.giveUp(givenUp);
       },
     };

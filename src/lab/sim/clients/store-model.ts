@@ -98,6 +98,10 @@ export class StoreModel {
     return this.#effects.get(value) ?? null;
   }
 
+  hasSession(id: number): boolean {
+    return this.#sessions.has(id);
+  }
+
   /** The index of the entry that has executed a write; null if none has. */
   indexOf({ sequence, session }: SessionRequestId): number | null {
     return this.#indexes.get(`${session}/${sequence}`) ?? null;

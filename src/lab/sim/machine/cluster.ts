@@ -43,6 +43,8 @@ export interface SimClusterOptions {
   /** Whether several writes may have the same value, which then does not identify its write. Default: false. */
   readonly valuesRepeat?: boolean;
   readonly quotaBytes?: number | null;
+  /** The nodes that shorten their log and their history for lack of memory (memory.ts). Default: none. */
+  readonly littleMemory?: readonly string[] | undefined;
   /** A client machine logs in with the one that has its name. */
   readonly limitedTokens?: readonly AccessToken[];
   /** Default: the nodes do not serve etcd's API. */
@@ -461,6 +463,7 @@ export class SimCluster {
       network: this.network,
       replicaSettings: replicaSettings ?? {},
       quotaBytes: this.#options.quotaBytes ?? null,
+      hasLittleMemory: this.#options.littleMemory?.includes(id) === true,
       limitedTokens: this.limitedTokens,
       etcdApiOf: this.#options.etcdApiOf,
       callProbeOf: (node) => this.callProbeOf(node),

@@ -8,7 +8,7 @@ import type { NodeConfig } from '../../../store/node/config/config.ts';
 import type { LoadedNodeConfig } from '../../../store/node/config/load-config.ts';
 import { chooseInitialMembers, readMembersFile } from '../../../store/node/config/members-file.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
-import type { EtcdApiHost, NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';
+import type { EtcdApiHost, MemoryMonitor, NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';
 import type { NodeLogger } from '../../../store/node/log/node-log.ts';
 import { CONFIG_DIR, DATA_DIR, type SimDisk } from './disk.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
@@ -33,7 +33,7 @@ export function createLimitedToken(name: string, rules: readonly KeyRule[]): Acc
 const programVersion = lazyValue(readProgramVersion);
 
 const GIB = 2 ** 30;
-/** A simulated process has no shortage of anything, and measures nothing. */
+/** A simulated process has enough resources for its clients, and measures nothing. */
 const IDLE_PROCESS: ProcessMonitor = {
   resources: { files: 65_536, memoryBytes: GIB, heapBytes: GIB },
   isOutOfFiles: false,
@@ -48,10 +48,11 @@ export interface SimHostParts {
   readonly random: RandomSource;
   readonly probe: NodeProbe;
   readonly log: NodeLogger;
+  readonly memory: MemoryMonitor;
   readonly etcdApi?: EtcdApiHost | undefined;
 }
 
-export function createSimHost({ self, ports, disk, random, probe, log, etcdApi }: SimHostParts): NodeHost {
+export function createSimHost({ self, ports, disk, random, probe, log, memory, etcdApi }: SimHostParts): NodeHost {
   const { clock, dial } = ports.dialHostOf(self);
   const { port } = disk;
   const randomByte = (): string => random.integer(0, 256).toString(16).padStart(2, '0');
@@ -72,7 +73,7 @@ export function createSimHost({ self, ports, disk, random, probe, log, etcdApi }
     listen: async (options) => ports.listen(self, options),
     // Code takes no virtual time, so no turn is long.
     onClientWork: () => () => {},
-    monitorMemory: () => ({ fileBytes: null, uses: () => [], collect: (done) => done() }),
+    monitorMemory: () => memory,
     monitorProcess: () => IDLE_PROCESS,
   };
 }

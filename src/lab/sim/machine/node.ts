@@ -24,6 +24,7 @@ import { SimClock } from './clock.ts';
 import { type MillisecondRange, SimDisk } from './disk.ts';
 import type { EventQueue } from './event-queue.ts';
 import { createSimHost, loadSimConfig } from './host.ts';
+import { AMPLE_MEMORY, createLittleMemory } from './memory.ts';
 import type { SimNetwork } from './network.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
 import { SimFolder } from './sim-folder.ts';
@@ -44,6 +45,7 @@ export interface SimNodeOptions {
   readonly snapshotPolicy: Partial<SnapshotPolicy>;
   readonly network: SimNetwork;
   readonly quotaBytes: number | null;
+  readonly hasLittleMemory: boolean;
   readonly limitedTokens?: readonly AccessToken[];
   readonly etcdApiOf?: ((owner: SimProcess) => EtcdApiHost) | undefined;
   readonly replicaSettings: SimReplicaSettings;
@@ -85,6 +87,7 @@ export class SimNode {
   readonly machine: string;
   readonly clock: SimClock;
   readonly disk: SimDisk;
+  readonly hasLittleMemory: boolean;
   readonly #options: SimNodeOptions;
   /** Set while an operator starts the node with --new-cluster: until a process has served. */
   #firstStart: { readonly campaignsAtOnce: boolean } | null = null;
@@ -103,6 +106,7 @@ export class SimNode {
     this.id = id;
     this.machine = options.machine ?? id;
     this.#options = options;
+    this.hasLittleMemory = options.hasLittleMemory;
     this.clock = new SimClock(queue, 1_000 + Math.floor(random.next() * 1e6));
     this.#quotaBytes = options.quotaBytes;
     this.disk = new SimDisk(
@@ -203,6 +207,12 @@ export class SimNode {
       ports: network.ports,
       disk: this.disk,
       random: lifeRandom,
+      memory: this.hasLittleMemory
+        ? createLittleMemory(
+            () => this.clock.now(),
+            () => this.#parts?.replica.retention.historyBytes ?? 0,
+          )
+        : AMPLE_MEMORY,
       etcdApi: this.#options.etcdApiOf?.(self),
       probe: this.#createProbe(self, settings, lifeRandom.fork('raft')),
       log: (_level, message, detail = {}) => self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),

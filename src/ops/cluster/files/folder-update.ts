@@ -123,7 +123,10 @@ function planDeployment(
   return { ...found, learners: current.length === 0 ? undefined : current };
 }
 
-async function describeRollout({ access, deployment, dir }: Source, files: readonly DeploymentFile[]): Promise<readonly string[]> {
+async function describeRollout(
+  { access, deployment, dir }: Source,
+  files: readonly DeploymentFile[],
+): Promise<readonly string[]> {
   if (deployment === null || !isInContainers(deployment)) return [];
   const notes: string[] = [];
   for (const { path, text: after } of files.filter(({ isEditable }) => !isEditable)) {

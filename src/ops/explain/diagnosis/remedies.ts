@@ -82,7 +82,11 @@ export function replaceFiles(
 ): RemedyStep {
   const delivery = describeDelivery(cluster, ids, files);
   if (then === 'reload') return onPlatform(cluster, ids, `${delivery}; ${RELOAD_NOTE}`);
-  return onPlatform(cluster, ids, `${delivery}, then ${(then === 'repair' ? describeRestart : describePlannedRestart)(cluster, ids)}`);
+  return onPlatform(
+    cluster,
+    ids,
+    `${delivery}, then ${(then === 'repair' ? describeRestart : describePlannedRestart)(cluster, ids)}`,
+  );
 }
 
 /** Says how to restart nodes that serve, without costing the quorum. On a local cluster, the command `restart` checks that itself. */

@@ -87,6 +87,9 @@ function describeGroup({ id, status: { groupMemory } }: ReportingNode): readonly
 function changeSetting(cluster: ClusterStatus, change: string): RemedyStep {
   const { dir, nodes, operatorDir = "the operator's folder" } = cluster;
   if (dir !== null) return byHand(`${change} ${dir}/cluster.json, then stop and start the cluster`);
-  const restart = describePlannedRestart(cluster, nodes.map(({ id }) => id));
+  const restart = describePlannedRestart(
+    cluster,
+    nodes.map(({ id }) => id),
+  );
   return byHand(`${change} access.json of ${operatorDir}, run sync, copy each node.json, and ${restart}`);
 }

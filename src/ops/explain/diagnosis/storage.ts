@@ -185,7 +185,11 @@ function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNo
     'In the first term, a leader of release 0.5.0 or one with a larger snapshotEntries can cause this. An election ends it.',
   ];
   const successor = listVoters(cluster).find((voter) => voter !== cluster.leader);
-  const remedy = [successor === undefined ? onMachines(cluster, [id], describePlannedRestart(cluster, [id])) : runCommand('transfer', successor)];
+  const remedy = [
+    successor === undefined
+      ? onMachines(cluster, [id], describePlannedRestart(cluster, [id]))
+      : runCommand('transfer', successor),
+  ];
   return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `A snapshot of ${id} is overdue.`, evidence, remedy };
 }
 

@@ -176,7 +176,9 @@ it('warns of those restarts when the first limited token changes the template to
   await sync();
   expect(await sync()).not.toContain('restarts');
   const printed = (await cli('token add billing --read a --cluster', at(''))).out + (await sync());
-  expect(printed).toMatch(/restarts every pod.*patch statefulset kv .*OnDelete.*can-stop POD .* && kubectl -n shop delete pod POD/s);
+  expect(printed).toMatch(
+    /restarts every pod.*patch statefulset kv .*OnDelete.*can-stop POD .* && kubectl -n shop delete pod POD/s,
+  );
 });
 
 it('warns if sync changes the services of running nodes, but not of a new or removed one', async () => {

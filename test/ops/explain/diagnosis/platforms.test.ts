@@ -84,7 +84,10 @@ it('offers an empty store only when every member answers without data', () => {
 it.each<readonly [ClusterStatus['deployment'], string]>([
   [{ platform: 'systemd' }, ' (sudo raftkv-tui can-stop NODE --wait 2m --cluster /etc/raftkv && sudo systemctl restart raftkv)'],
   [{ platform: 'compose' }, ' (docker compose run --rm operator can-stop NODE --wait 2m && docker compose restart NODE)'],
-  [KUBERNETES, ' (kubectl -n shop exec NODE -- raftkv-tui can-stop NODE --wait 2m --cluster /etc/raftkv/NODE && kubectl -n shop delete pod NODE)'],
+  [
+    KUBERNETES,
+    ' (kubectl -n shop exec NODE -- raftkv-tui can-stop NODE --wait 2m --cluster /etc/raftkv/NODE && kubectl -n shop delete pod NODE)',
+  ],
   [undefined, ''],
 ])('checks the quorum before each planned restart on %j, but not before a repair', (deployment, line) => {
   const cluster = { ...three, deployment };
@@ -94,7 +97,9 @@ it.each<readonly [ClusterStatus['deployment'], string]>([
 });
 
 it('advises no check that could never succeed', () => {
-  expect(describePlannedRestart({ ...fakeClusterStatus(2), dir: null }, ['n2'])).toBe('restart n2; writes stop while a voter is down');
+  expect(describePlannedRestart({ ...fakeClusterStatus(2), dir: null }, ['n2'])).toBe(
+    'restart n2; writes stop while a voter is down',
+  );
   const full = withNode(three, 'n3', {}, { shortage: { kind: 'memory', refusesWrites: true, detail: '' } });
   expect(describePlannedRestart(full, ['n2'])).toBe('restart n2, but only while status shows all other nodes up');
 });
