@@ -23,7 +23,17 @@ await build({
   // Ink does without these tools.
   external: ['react-devtools-core'],
   plugins: [notingPackages],
-  output: { dir: inDist(''), format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name].js', comments: false },
+  output: {
+    dir: inDist(''),
+    format: 'es',
+    entryFileNames: '[name].js',
+    chunkFileNames: 'chunks/[name].js',
+    comments: false,
+    // Every start needs both modules, so they share one file.
+    codeSplitting: {
+      groups: [{ name: 'loaders', test: (id) => ['cli/loaders.js', 'base/package-files.js'].map(inDist).includes(id) }],
+    },
+  },
 });
 
 await import('./scripts.mjs');

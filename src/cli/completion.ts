@@ -5,11 +5,15 @@
  * That command prints one candidate on each line, with a tab before its summary. If it prints `:files`, the shell completes a path.
  */
 
+import { basename } from 'node:path';
+import { quoteForScript } from '../base/text/quote.ts';
+import { findOwnCommand } from '../ops/cluster/processes/own-command.ts';
 import { parseChoice } from '../ops/commands/flag.ts';
 import { COMPLETION_SHELLS } from '../ops/commands/programs/setup.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
 
-const SCRIPTS = {
+/** `program` starts this program, and `names` are the commands to complete. */
+const formatScripts = (program: string, names: readonly string[]) => ({
   // Bash replaces only the part of a word after = or :, which it passes as $2.
   bash: `# raftkv-tui completion for bash
 _raftkv_tui() {
@@ -19,15 +23,15 @@ _raftkv_tui() {
   COMPREPLY=()
   while IFS=$'\\t' read -r word summary; do
     if [[ $word == :files ]]; then compopt -o default; else COMPREPLY+=("\${word#"$kept"}"); fi
-  done < <(raftkv-tui complete-line -- "$line" 2>/dev/null)
+  done < <(${program} complete-line -- "$line" 2>/dev/null)
   if [[ \${#COMPREPLY[@]} == 1 && $COMPREPLY == *[:.] ]]; then compopt -o nospace; fi
 }
-complete -F _raftkv_tui raftkv-tui
+complete -F _raftkv_tui ${names.join(' ')}
 `,
-  zsh: `#compdef raftkv-tui
+  zsh: `#compdef ${names.join(' ')}
 _raftkv_tui() {
   local -a lines
-  lines=(\${(f)"$(raftkv-tui complete-line -- "\${words[1,CURRENT-1]} $PREFIX" 2>/dev/null)"})
+  lines=(\${(f)"$(${program} complete-line -- "\${words[1,CURRENT-1]} $PREFIX" 2>/dev/null)"})
   if [[ $lines[1] == :files ]]; then
     compset -P '--[^=]#='
     _files
@@ -40,12 +44,12 @@ if [[ $funcstack[1] == _raftkv-tui ]]; then
   _raftkv_tui
 else
   (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
-  compdef _raftkv_tui raftkv-tui
+  compdef _raftkv_tui ${names.join(' ')}
 fi
 `,
   fish: `# raftkv-tui completion for fish
 function __raftkv_tui_complete
-  set -l lines (raftkv-tui complete-line -- (commandline --current-process --cut-at-cursor | string join ' ') 2>/dev/null)
+  set -l lines (${program} complete-line -- (commandline --current-process --cut-at-cursor | string join ' ') 2>/dev/null)
   if test "$lines[1]" = :files
     set -l parts (commandline --current-token | string match --regex -- '^(--[^=]*=|)(.*)')
     for path in (__fish_complete_path "$parts[3]")
@@ -55,11 +59,13 @@ function __raftkv_tui_complete
     string join \\n -- $lines
   end
 end
-complete --command raftkv-tui --no-files --arguments '(__raftkv_tui_complete)'
+complete --command ${names.join(' --command ')} --no-files --arguments '(__raftkv_tui_complete)'
 `,
-};
+});
 
 export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
-  await writeWithBackpressure(io.out, SCRIPTS[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)]);
+  const program = findOwnCommand(io.env);
+  const scripts = formatScripts(quoteForScript(program), [...new Set(['raftkv-tui', basename(program)])].map(quoteForScript));
+  await writeWithBackpressure(io.out, scripts[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)]);
   return 0;
 }

@@ -41,5 +41,7 @@ export const LOADERS: Loaders = {
   config: async () => (await import('./config.ts')).runConfigCommand,
   completion: async () => (await import('./completion.ts')).runCompletionCommand,
   'complete-line': async () => (await import('./complete-line.ts')).runCompleteLineCommand,
+  unpack: async () => (await import('./unpack.ts')).runUnpackCommand,
+  'install-step': async () => (await import('./install-step.ts')).runInstallStepCommand,
   reset: async () => (await import('./reset.ts')).runResetTerminalCommand,
 };

@@ -1,4 +1,5 @@
 /** The entry point of the program. Exits with the command's exit code after all output was written. */
+import { isExecutable, isSource } from '../base/package-files.ts';
 import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
 import { runCommandFromBundle, runNodeFromBundle } from './script-bundle.ts';
@@ -13,17 +14,22 @@ if (!hasHome()) process.env['HOME'] = '/nonexistent';
 
 const CACHE_DIR = findCacheDir();
 
+// Node applies `--require` to the first script of an executable, but not `--import`.
+if (isExecutable() && process.env['NODE_OPTIONS']?.includes('--import')) {
+  const { listImportedModules } = await import('../ops/cluster/processes/node-options.ts');
+  for (const name of listImportedModules(process.env['NODE_OPTIONS'])) await import(name);
+}
+
 await exit(await run(process.argv.slice(2)));
 
 async function run(argv: readonly string[]): Promise<number> {
   // Ignores failed writes to standard error: an error event without a listener would crash the process.
   process.stderr.on('error', () => {});
   const [command, flag, file, last] = argv;
-  const isSource = import.meta.url.endsWith('.ts');
   const isNewCluster = last === '--new-cluster';
   // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
   if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
-    if (!isSource) return runNodeFromBundle(file, { isNewCluster }, CACHE_DIR);
+    if (!isSource()) return runNodeFromBundle(file, { isNewCluster }, CACHE_DIR);
     enableCache();
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
@@ -42,7 +48,7 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCache();
     return exit(await (await import('./run-process.ts')).runProcess(argv));
   };
-  if (isSource || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
+  if (isSource() || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
   return runCommandFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 

@@ -17,6 +17,7 @@ import { GLOBAL_FLAGS } from './global-flags.ts';
 import {
   argvExamples,
   FAULT_SUMMARY,
+  findManualPages,
   flagHelp,
   formatManualPages,
   formatOverview,
@@ -24,7 +25,6 @@ import {
   HELP_SUMMARY,
   HELP_TOPICS,
   type HelpRow,
-  listManualPages,
 } from './help.ts';
 
 interface HelpOutput {
@@ -139,7 +139,7 @@ function printHelpOn(program: Command, name: string, subcommand: string | undefi
   else if (name === 'fault' && subcommand !== undefined && find(command, subcommand) === undefined)
     throw unknownFaultError(subcommand);
   else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
-  else if (listManualPages().has(name)) io.out.write(adviseInsteadOfPage(name) + formatManualPages(name));
+  else if (findManualPages(name).length > 0) io.out.write(adviseInsteadOfPage(name) + formatManualPages(findManualPages(name)));
   else throw unknownHelpError(name);
 }
 

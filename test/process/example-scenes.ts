@@ -236,7 +236,7 @@ const NO_CLUSTER: Scene = {
       lines: /^check /,
       before: `echo '{"process":"c1","call":1,"return":2,"op":"put","key":"x","value":"1","outcome":"ok"}' >history.ndjson`,
     },
-    { lines: /^(config|completion|reset)\b/, before: 'mkdir -p ~/.config/fish/completions' },
+    { lines: /^(config|completion|reset|unpack)\b/, before: 'mkdir -p ~/.config/fish/completions' },
   ],
 };
 

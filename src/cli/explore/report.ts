@@ -1,4 +1,5 @@
 /** The text of the command's findings. */
+import { isExecutable } from '../../base/package-files.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
@@ -6,6 +7,7 @@ import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { listPlaces, type Mark, type PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { FAULT_KINDS, FAULT_MARK, type Fault, formatFaults } from '../../lab/explore/faults.ts';
+import { findOwnCommand } from '../../ops/cluster/processes/own-command.ts';
 import { ANY_WRITE, MAX_REPETITIONS } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';
@@ -86,6 +88,7 @@ export function describeOutputs({ steps }: TrialResult): readonly string[] {
 
 /** A package manager puts a project's programs on the PATH of its own children only, so the user's shell needs `npx`. */
 export function wordsToStartProgram(env: NodeJS.ProcessEnv, script = ''): readonly string[] {
+  if (isExecutable()) return [findOwnCommand(env)];
   const isInProject = env['npm_execpath'] !== undefined || script.includes('node_modules/.bin/');
   return isInProject ? ['npx', 'raftkv-tui'] : ['raftkv-tui'];
 }

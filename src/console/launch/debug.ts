@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { EXERCISES, readScenarioScript, resolveScenarioPath } from '../../lab/commands/scenario-files.ts';
+import { EXERCISES, readScenarioScript } from '../../lab/commands/scenario-files.ts';
 import { DebugDriver } from '../../lab/debug/debug-driver.ts';
 import { exerciseOf, loadScenario, resumeExercise } from '../../lab/debug/load-scenario.ts';
 import { DebugSession } from '../../lab/debug/session.ts';
@@ -37,8 +37,8 @@ function openerOf(what: string): () => Promise<Timeline> {
     const count = parseIntegerInRange(what, 'the number of nodes', 1, LIMITS.maxNodes);
     return () => Timeline.open(`cluster ${count} without sessions`);
   }
-  const { script } = readScenarioScript(resolveScenarioPath(what), null);
+  const { script } = readScenarioScript(what, null);
   const exercise = EXERCISES.find((name) => name === exerciseOf(script));
   if (exercise === undefined) return () => loadScenario(script);
-  return () => resumeExercise(readScenarioScript(resolveScenarioPath(exercise), null).script, script);
+  return () => resumeExercise(readScenarioScript(exercise, null).script, script);
 }

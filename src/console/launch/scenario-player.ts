@@ -30,7 +30,7 @@ export class ConsoleScenarioPlayer {
 
   /** Resolves once the scenario runs. With `ls`, returns the scenarios for this cluster size. Throws a UsageError. */
   async play(name: string): Promise<string> {
-    const { loadBundledScenarios, readScenarioScript, resolveScenarioPath, scenarioNameFromPath } = await import(
+    const { loadBundledScenarios, readScenarioScript, scenarioNameFromPath } = await import(
       '../../lab/commands/scenario-files.ts'
     );
     if (name === 'ls') {
@@ -38,7 +38,7 @@ export class ConsoleScenarioPlayer {
       const fitting = loadBundledScenarios().filter(({ shape }) => shape.nodes === count && shape.snapshotEntries === null);
       return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
     }
-    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    const { script } = readScenarioScript(name, null);
     this.#check(name, script);
     await this.stop();
     await this.#start(script);
@@ -47,8 +47,8 @@ export class ConsoleScenarioPlayer {
 
   /** Says what a scenario would do to the console's cluster. Throws a UsageError if it does not fit. */
   async preview(name: string): Promise<string> {
-    const { describeChanges, readScenarioScript, resolveScenarioPath } = await import('../../lab/commands/scenario-files.ts');
-    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    const { describeChanges, readScenarioScript } = await import('../../lab/commands/scenario-files.ts');
+    const { script } = readScenarioScript(name, null);
     const status = this.#driver.status();
     assertSuitable(this.#driver, 'scenario', onOwnCluster(name));
     if (script.shape.nodes !== listVoters(status).length) this.#check(name, script);

@@ -1,10 +1,12 @@
 /** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
 import { writeFileSync } from 'node:fs';
+import { isExecutable } from '../../base/package-files.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
+import { UsageError } from '../../base/usage-error.ts';
 import {
+  isScenarioPath,
   loadBundledScenarios,
   readScenarioScript,
-  resolveScenarioPath,
   scenarioNameFromPath,
 } from '../../lab/commands/scenario-files.ts';
 import {
@@ -48,7 +50,7 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
   try {
     if (isForConsole(invocation)) {
       const leaving = new AbortController();
-      const { script } = readScenarioScript(resolveScenarioPath(args[0] ?? ''), flags.nodes);
+      const { script } = readScenarioScript(args[0] ?? '', flags.nodes);
       const open = await openerOf(invocation, AbortSignal.any([interrupt.signal, leaving.signal]));
       const result = await runScenarioInConsole(invocation, script, { open, speed: flags.speed ?? 1, leaving });
       return exitCodeOf([{ result }]);
@@ -68,7 +70,12 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
 async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: Playback): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const update = flags.update;
-  const read = args.map((name) => readScenarioScript(resolveScenarioPath(name), flags.nodes));
+  const read = args.map((name) => readScenarioScript(name, flags.nodes));
+  const builtIn = update && isExecutable() ? read.find((_, at) => !isScenarioPath(args[at] ?? '')) : undefined;
+  if (builtIn !== undefined)
+    throw new UsageError('--update cannot change a scenario inside the executable', {
+      next: `run raftkv-tui unpack, and name its copy ${builtIn.script.file}`,
+    });
   const runs: ScenarioRun[] = [];
   for (const { script, text } of read) {
     const startedAt = performance.now();

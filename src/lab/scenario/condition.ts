@@ -1,4 +1,5 @@
 /** Conditions that a scenario waits for or asserts. */
+import { citeManualPage } from '../../base/text/package-paths.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
@@ -53,7 +54,7 @@ export function parseScenarioCondition(text: string): ScenarioCondition {
   const condition = parseLeaders(words) ?? parseStores(words) ?? parseLogs(words) ?? parseNodes(words);
   if (condition !== null) return condition;
   throw new UsageError(`"${words}" is not a condition`, {
-    next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; docs/reference/scenarios.md lists all`,
+    next: `try ${EXAMPLES.map((each) => `"${each}"`).join(', ')}; ${citeManualPage('docs/reference/scenarios.md')} lists all`,
   });
 }
 

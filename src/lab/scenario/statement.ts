@@ -3,6 +3,7 @@
 import { LIMITS } from '../../base/limits.ts';
 import { splitCommandLine } from '../../base/text/command-line-words.ts';
 import { parseDuration } from '../../base/text/duration.ts';
+import { citeManualPage } from '../../base/text/package-paths.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandSpec } from '../../ops/commands/command.ts';
@@ -228,7 +229,9 @@ function parseCommand(text: string): ScenarioCommand {
       ...SCENARIO_VERBS.map(({ name }) => name),
       ...commandNamesAndAliases(listAvailableCommands('shell', null)),
     ]);
-    throw new UsageError(`there is no verb "${first.text}"`, { next: near ?? 'docs/reference/scenarios.md lists them' });
+    throw new UsageError(`there is no verb "${first.text}"`, {
+      next: near ?? `${citeManualPage('docs/reference/scenarios.md')} lists them`,
+    });
   }
   if (at !== null) assertSendableToNode(spec, line);
   if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))

@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
+import { citeManualPage } from '../../base/text/package-paths.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
@@ -22,7 +23,7 @@ export const VOTE_REFUSAL_EXPLANATIONS: Readonly<Record<VoteRefusalReason, strin
     'still got heartbeats from the leader, and one bad link must not replace a working leader (Raft dissertation §9.6)',
   'lease-may-hold': 'knew of a leader whose lease might still depend on its vote (Raft dissertation §6.4.1)',
   'already-voted': 'had already voted in this term (Raft §5.2)',
-  repairing: 'had lost log entries, and has no vote until they are restored (docs/decisions/0005-repair.md)',
+  repairing: `had lost log entries, and has no vote until they are restored (${citeManualPage('docs/decisions/0005-repair.md')})`,
   'log-behind': 'had a newer log than the candidate, which as leader could lose committed entries (Raft §5.4.1)',
   'storage-stalled': 'had a stalled disk, and could not save a vote',
 };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ConsoleOptions } from '../../../src/console/terminal/options.ts';
-import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
+import { readScenarioScript } from '../../../src/lab/commands/scenario-files.ts';
 import { DebugDriver } from '../../../src/lab/debug/debug-driver.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
@@ -196,20 +196,20 @@ describe('the debugger', () => {
   });
 
   it('explains the logs instead of reporting problems during an exercise', async () => {
-    const { move } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-split-vote'), null).script));
+    const { move } = await open(await loadScenario(readScenarioScript('try-split-vote', null).script));
     const text = await move('K');
     expect(text).toContain('as far as the node knows');
     expect(text).not.toContain('problem');
   });
 
   it('drops the end of a long reason instead of cutting it', async () => {
-    const { move, on } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-split-vote'), null).script));
+    const { move, on } = await open(await loadScenario(readScenarioScript('try-split-vote', null).script));
     await move('K');
     expect(await on(2, 't')).toMatch(/n2 pre-candidate T1: no heartbeat from n1 *│/);
   });
 
   it('cuts no line of figure 8, and does not mark case (e) as a mistake in the solved exercise', async () => {
-    const { move, on } = await open(await loadScenario(readScenarioScript(resolveScenarioPath('try-figure-8'), null).script));
+    const { move, on } = await open(await loadScenario(readScenarioScript('try-figure-8', null).script));
     for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
       expect(await on(Number(node), key)).not.toContain('…');
     for (let back = 0; back < 5; back += 1) await move('z');

@@ -2,14 +2,14 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { EXERCISES, readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
+import { EXERCISES, readScenarioScript } from '../../../src/lab/commands/scenario-files.ts';
 import { exerciseOf, loadScenario, resumeExercise } from '../../../src/lab/debug/load-scenario.ts';
 import { DebugSession } from '../../../src/lab/debug/session.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript, type ScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 
-const scriptOf = (name: string): ScenarioScript => readScenarioScript(resolveScenarioPath(name), null).script;
+const scriptOf = (name: string): ScenarioScript => readScenarioScript(name, null).script;
 const failureOf = async (script: ScenarioScript): Promise<unknown> =>
   (await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape))).failure;
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
+import { readScenarioScript } from '../../../src/lab/commands/scenario-files.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { runScenarioScript } from '../../../src/lab/scenario/run.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
@@ -9,7 +9,7 @@ import { searchCases } from '../../support/search-size.ts';
 const NAMES = searchCases(['figure-8', 'exactly-once', 'members-replaced', 'snapshot-install', 'single-node'], ['exactly-once']);
 
 it.each(NAMES)('steps through %s, and saves it', async (name) => {
-  const { script } = readScenarioScript(resolveScenarioPath(name), null);
+  const { script } = readScenarioScript(name, null);
   const timeline = await loadScenario(script);
   expect(timeline.run.step).toBe(0);
   while (timeline.run.step < timeline.moves.length) await timeline.forward();

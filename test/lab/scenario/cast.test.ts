@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
-import { readScenarioScript, resolveScenarioPath } from '../../../src/lab/commands/scenario-files.ts';
+import { readScenarioScript } from '../../../src/lab/commands/scenario-files.ts';
 import { findLesson } from '../../../src/lab/lesson/lessons.ts';
 import { assertVoterCount } from '../../../src/lab/scenario/cast.ts';
 import type { ScenarioEnvironment } from '../../../src/lab/scenario/environment.ts';
@@ -25,7 +25,7 @@ async function withoutN1(voters: number): Promise<ScenarioEnvironment> {
 
 describe('a cluster without n1 and with a learner', () => {
   it.each(['minority-write', 'figure-8', 'leader-removed', 'members-replaced'])('plays the scenario %s', async (name) => {
-    const { script } = readScenarioScript(resolveScenarioPath(name), null);
+    const { script } = readScenarioScript(name, null);
     const shown: string[] = [];
     const audience = { onSentence: ({ text }: { readonly text: string }) => void shown.push(text) };
     const { failure } = await runScenarioScript(script, ({ nodes }) => withoutN1(nodes), { audience });

@@ -3,6 +3,7 @@ import type { NodeConfig } from '../../../store/node/config/config.ts';
 
 export const CONFIG_DIR = '/etc/raftkv';
 export const UNIT_FILE = '/etc/systemd/system/raftkv.service';
+export const EXECUTABLE_FILE = '/usr/local/bin/raftkv-tui';
 /** The volume or mount point. The data are one level down, so that their folder can be moved aside. */
 export const STATE_DIR = '/var/lib/raftkv';
 export const DATA_DIR = `${STATE_DIR}/data`;

@@ -12,3 +12,10 @@ export function withoutProjectLoaders(nodeOptions: string): string {
     .map(([option]) => option)
     .join(' ');
 }
+
+/** The absolute paths and URLs that `--import` names, without their quotes. */
+export function listImportedModules(nodeOptions: string): readonly string[] {
+  return [...nodeOptions.matchAll(LOADER_OR_WORD)]
+    .flatMap(([option, loader = '']) => (option.startsWith('--import') && PATH_OR_URL.test(loader) ? [loader] : []))
+    .map((word) => word.replace(/"((?:\\.|[^"\\])*)"/g, (_, quoted: string) => quoted.replace(/\\(.)/g, '$1')));
+}

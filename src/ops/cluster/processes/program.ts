@@ -4,10 +4,9 @@ import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { rename } from '../../../base/file-system.ts';
-import { isLibrary, packageFileUrl, threadModuleUrl } from '../../../base/package-files.ts';
+import { isLibrary, isSource, locatePackageFile } from '../../../base/package-files.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
@@ -38,8 +37,8 @@ export interface DetachedCliOptions {
  * benchmark. Single tests set RAFTKV_FROM_SOURCE, because the build may be older than the code that they test.
  */
 export function programFile(name = 'cli/main'): string {
-  const isFromSource = process.env['RAFTKV_FROM_SOURCE'] === '1';
-  return fileURLToPath(isFromSource ? threadModuleUrl(name) : packageFileUrl(`dist/${name}.js`));
+  const isFromSource = process.env['RAFTKV_FROM_SOURCE'] === '1' && isSource();
+  return locatePackageFile(isFromSource ? `src/${name}.ts` : `dist/${name}.js`);
 }
 
 /** For tests beside another release: with RAFTKV_BUILD_n3=DIR, a local cluster's node n3 runs the build in that folder. */

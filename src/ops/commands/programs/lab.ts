@@ -1,6 +1,7 @@
 /** Commands that measure, teach and test. */
 
 import { LIMITS } from '../../../base/limits.ts';
+import { citeManualPage } from '../../../base/text/package-paths.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { MAX_WRITE_NUMBER } from '../../../store/fault/plan-limits.ts';
 import { LESSON_LANGUAGES } from '../command.ts';
@@ -180,7 +181,9 @@ export const LAB_PROGRAMS = [
     effect: 'reads',
   }),
   program('check', {
-    params: [param('<file>', 'a history in the format of docs/reference/history-format.md; - reads standard input')],
+    params: [
+      param('<file>', `a history in the format of ${citeManualPage('docs/reference/history-format.md')}; - reads standard input`),
+    ],
     group: 'proofs',
     summary: 'Check whether a recorded history is linearizable: yes (exit 0), no (exit 5, with a drawing), undecided (exit 1).',
     flags: {

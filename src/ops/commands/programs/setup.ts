@@ -1,4 +1,4 @@
-/** Commands for the user's preferences, shell and terminal. */
+/** Commands for the user's preferences, shell and terminal, and for the program's own files. */
 
 import { param, program } from './define.ts';
 
@@ -40,6 +40,22 @@ export const SETUP_PROGRAMS = [
     group: 'this program',
     summary: 'Print the words that complete a command line. The scripts of `completion` call it.',
     examples: ["complete-line -- 'raftkv-tui fault k'"],
+    isHidden: true,
+    effect: 'reads',
+  }),
+  program('unpack', {
+    params: [param('[folder]', 'a folder that does not exist yet (default: raftkv-tui-VERSION)')],
+    group: 'this program',
+    summary:
+      "Write this program's files into a new folder: the manual, the licences, the examples, the Dockerfile and the client.",
+    examples: ['unpack', 'unpack raftkv-package'],
+    effect: 'reads',
+  }),
+  program('install-step', {
+    params: [param('<step>', 'the name of the step'), param('[argument...]', 'its arguments')],
+    group: 'this program',
+    summary: 'Run a step of install.sh on a machine without Node.',
+    examples: ['install-step identity node.json'],
     isHidden: true,
     effect: 'reads',
   }),

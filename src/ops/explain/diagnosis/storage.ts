@@ -2,6 +2,7 @@
 
 import { majority } from '../../../base/majority.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
+import { citeManualPage } from '../../../base/text/package-paths.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { describeCatchUp, MAX_LAG_MS } from '../../../store/replica/lag-timer.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
@@ -158,7 +159,7 @@ function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNo
 }
 
 function describeOldRelease(cluster: ClusterStatus, id: string, error: string): Finding {
-  const goBack = byHand('follow "Go back with a backup" in docs/reference/old-releases.md');
+  const goBack = byHand(`follow "Go back with a backup" in ${citeManualPage('docs/reference/old-releases.md')}`);
   return {
     kind: 'snapshot',
     severity: 'warn',

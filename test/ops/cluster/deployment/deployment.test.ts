@@ -104,11 +104,12 @@ it('asks for a restart only if the values in node.json differ', async () => {
   await init('--for systemd --node n1=host1:7000 --host-name kv');
   const config = JSON.parse(text('n1/node.json'));
   const comparison = text('n1/install.sh')
-    .match(/^is_changed=false\n(.*?)^printf/ms)?.[1]
+    .match(/^step\(\).*?\n|^is_changed=false\n.*?(?=^printf)/gms)
+    ?.join('')
     ?.replaceAll('/etc/raftkv', root);
   const isChangedFrom = (installed: string): string => {
     writeFileSync(join(root, 'node.json'), installed);
-    const script = `is_changed=false\n${comparison}echo $is_changed`;
+    const script = `runner=$1 has_node=true\n${comparison}echo $is_changed`;
     return spawnSync('sh', ['-euc', script, 'sh', process.execPath], { cwd: at('n1'), encoding: 'utf8' }).stdout.trim();
   };
   expect(isChangedFrom(JSON.stringify({ hostNames: [], ...config }))).toBe('false');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withoutProjectLoaders } from '../../../../src/ops/cluster/processes/node-options.ts';
+import { listImportedModules, withoutProjectLoaders } from '../../../../src/ops/cluster/processes/node-options.ts';
 
 it.each([
   ['--import tsx', ''],
@@ -9,4 +9,9 @@ it.each([
   ['--title "a -r b" --report-on-signal', '--title "a -r b" --report-on-signal'],
 ])('turns %j into %j', (given, kept) => {
   expect(withoutProjectLoaders(given)).toBe(kept);
+});
+
+it('lists the modules that --import names by an absolute path or a URL', () => {
+  const options = String.raw`--import tsx -r /a.cjs --import "/my \"b\".mjs" --title "--import /c.mjs" --import=file:///d.mjs`;
+  expect(listImportedModules(options)).toEqual(['/my "b".mjs', 'file:///d.mjs']);
 });

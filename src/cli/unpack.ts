@@ -1,0 +1,48 @@
+/** `unpack` writes the files of the package into a new folder. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { errorMessageOf, systemErrorCodeOf } from '../base/cluster-error.ts';
+import { removeFolder } from '../base/file-system.ts';
+import { listPackageFiles, readPackageFile } from '../base/package-files.ts';
+import { defaultUnpackFolder } from '../base/text/package-paths.ts';
+import { UsageError } from '../base/usage-error.ts';
+import type { CliCommandInvocation } from '../ops/terminal/io.ts';
+import { printLinesOrJson } from '../ops/terminal/print.ts';
+
+/** package.json does not list these. Only the executable has Node's licence. */
+const UNLISTED = ['package.json', 'README.md', 'LICENSE', 'LICENSE-node.txt'];
+
+export async function runUnpackCommand({ io, globals, args }: CliCommandInvocation): Promise<number> {
+  const folder = args[0] ?? defaultUnpackFolder();
+  const { files }: { readonly files: readonly string[] } = JSON.parse(readPackageFile('package.json'));
+  const paths = [...files, ...UNLISTED].flatMap(listPackageFiles);
+  await createFolder(folder);
+  try {
+    for (const path of paths) {
+      await mkdir(dirname(join(folder, path)), { recursive: true });
+      const mode = path.startsWith('bin/') ? 0o777 : 0o666;
+      await writeFile(join(folder, path), readPackageFile(path, 'latin1'), { encoding: 'latin1', mode });
+    }
+  } catch (error) {
+    await removeFolder(folder);
+    throw new UsageError(`cannot write to ${folder}`, { next: errorMessageOf(error) });
+  }
+  const licences = paths.filter((path) => /^LICENSE|NOTICES/.test(path));
+  const lines = [
+    `Wrote ${paths.length} files to ${folder}.`,
+    `The manual begins at ${join(folder, 'docs/README.md')}.`,
+    `The licences in that folder are ${licences.sort().join(', ')}.`,
+  ];
+  await printLinesOrJson(io, globals, lines, { dir: resolve(folder), files: paths.length });
+  return 0;
+}
+
+async function createFolder(folder: string): Promise<void> {
+  try {
+    await mkdir(dirname(folder), { recursive: true });
+    await mkdir(folder);
+  } catch (error) {
+    if (systemErrorCodeOf(error) !== 'EEXIST') throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
+    throw new UsageError(`${folder} already exists, and unpack replaces nothing`, { next: 'name a new folder' });
+  }
+}
