@@ -123,6 +123,19 @@ export default defineConfig({
           sequence: { groupOrder: 3 },
         },
       },
+      {
+        test: {
+          ...NATIVE_MODULES,
+          name: 'executable',
+          setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
+          include: process.env['TEST_EXECUTABLE'] === '1' ? ['test/executable/*.test.ts'] : [],
+          // Bounds for what hangs. A build and an emulated node take minutes on a loaded machine.
+          testTimeout: 600_000,
+          hookTimeout: 60_000,
+          maxWorkers: 2,
+          sequence: { groupOrder: 4 },
+        },
+      },
     ],
   },
 });

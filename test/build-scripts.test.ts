@@ -80,3 +80,26 @@ it('npm test lints, builds, and passes its arguments and the exit code on', () =
 it('npm publish refuses the clone, and names the tarball to publish', () => {
   expect(runScript('prepublishOnly')).toMatchObject({ status: 1, stderr: expect.stringContaining('npm run package') });
 });
+
+describe('npm run executable', () => {
+  const build = (...args: readonly string[]) =>
+    spawnSync(process.execPath, ['build/executable.mjs', ...args], { cwd: clone, env: { PATH: clone }, encoding: 'utf8' });
+
+  it.each([
+    [[], 'Usage: '],
+    [['linux-arm64'], 'Usage: '],
+    [['file', 'darwin-arm64'], 'macOS and Windows'],
+    [['bin', 'linux-x64'], 'not a regular file'],
+  ])('refuses the arguments %j', (args, reason) => {
+    expect(build(...args)).toMatchObject({ status: 1, stderr: expect.stringContaining(reason) });
+  });
+
+  it('refuses a Node binary that is not the pinned one, and keeps the old file', () => {
+    const folder = join(clone, `node_modules/.cache/executable/node-${process.version}-linux-x64/bin`);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'node'), 'another binary');
+    writeFileSync(join(clone, 'file'), 'old');
+    expect(build('file', 'linux-x64')).toMatchObject({ status: 1, stderr: expect.stringContaining('node.sha256') });
+    expect(readFileSync(join(clone, 'file'), 'utf8')).toBe('old');
+  });
+});

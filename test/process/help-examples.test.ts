@@ -43,7 +43,9 @@ it('runs every line that shows no output, or lists it with a reason', () => {
 });
 
 it('runs every page that shows the output of its commands', () => {
-  const others = MANUAL_PAGES.filter((page) => !GUIDE_PAGES.includes(page) && !OPERATOR_PAGES.includes(page));
+  // test/executable/servers.test.ts runs the scripts of the last one.
+  const followed = [...GUIDE_PAGES, ...OPERATOR_PAGES, 'docs/operate/executable.md'];
+  const others = MANUAL_PAGES.filter((page) => !followed.includes(page));
   expect(others.filter((page) => parseExamples(readPage(page)).length > 0)).toEqual([]);
 });
 

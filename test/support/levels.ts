@@ -25,7 +25,7 @@ export const LONG_SOURCE_TESTS = [
 ];
 
 export const LEFT_OUT_NOTE = `This was the short level of the tests. It leaves these to \`npm run test:all\`:
-  - most tests of real processes and terminals, including the package and the manual's examples
+  - most tests of real processes and terminals, including the package, the executable and the manual's examples
   - the long tests of the source, which test/support/levels.ts lists, and the seeds that once found a bug
   - a short run of the simulator, of torture and of the museum of bugs
 \`npm run prove\` runs the long searches, the models and the whole museum.
