@@ -8,10 +8,11 @@ import { ROOT } from '../docs/pages.ts';
 import { freshHome, until } from '../process/in-home.ts';
 import { runCommand } from '../process/run-command.ts';
 import { needs } from '../support/programs.ts';
+import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 
 const home = freshHome();
 
-it('builds the file for arm64, whose node serves a put and a get under qemu', needs('qemu-aarch64'), async () => {
+it.runIf(RUNS_LONG_SEARCHES)('builds the file for arm64, whose node serves under qemu', needs('qemu-aarch64'), async () => {
   const [file, prod] = [join(home.path, 'raftkv-tui'), join(home.path, 'prod')];
   await promisify(execFile)(process.execPath, [join(ROOT, 'build/executable.mjs'), file, 'linux-arm64']);
   const [port] = await findFreePorts(1);
