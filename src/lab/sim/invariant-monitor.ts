@@ -1,6 +1,5 @@
 /** Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster violates an invariant. */
 
-import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -77,7 +76,7 @@ export class SimInvariantMonitor {
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
     const isSmall =
       sessions < LIMITS.sessions || sessionReplies < LIMITS.sessionReplies || sessionReplyUnits < LIMITS.sessionReplyUnits;
-    if (isDeepStrictEqual(sessionLimits, AGED_SESSION_LIMITS)) this.#mayExpire = 'with-large-replies';
+    if (isSame(sessionLimits, AGED_SESSION_LIMITS)) this.#mayExpire = 'with-large-replies';
     else this.#mayExpire = isSmall ? 'all' : 'none';
   }
 

@@ -72,7 +72,7 @@ describe('the room for replies', () => {
     const leader = new Leader();
     const small = leader.runPrograms(100, 100);
     const large = leader.runPrograms(1, 7_000);
-    expect([small[0], small[99], ...large].map(leader.keeps)).toEqual([false, true, true]);
+    expect([...small.slice(0, 1), ...small.slice(-1), ...large].map(leader.keeps)).toEqual([false, true, true]);
     expect(leader.machine.keptReplies.units).toBeLessThanOrEqual(ROOM_UNITS);
   });
 

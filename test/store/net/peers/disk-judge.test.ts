@@ -91,7 +91,7 @@ it('refuses an older release only at an address that its member has left', () =>
 class Member {
   #disk = 'A';
   #runs = [FIRST];
-  #state: Facts['state'] = 'whole';
+  #state: NonNullable<Facts['state']> = 'whole';
   #term = 1;
   #index = 1;
   #commit = 1;
