@@ -5,7 +5,7 @@
  * That command prints one candidate on each line, with a tab before its summary. If it prints `:files`, the shell completes a path.
  */
 
-import { basename } from 'node:path';
+import { basename, dirname, isAbsolute } from 'node:path';
 import { quoteForScript } from '../base/text/quote.ts';
 import { findOwnCommand } from '../ops/cluster/processes/own-command.ts';
 import { parseChoice } from '../ops/commands/flag.ts';
@@ -63,9 +63,15 @@ complete --command ${names.join(' --command ')} --no-files --arguments '(__raftk
 `,
 });
 
+/** An executable that is not on the PATH is still found after it was moved there. */
+function formatProgram(program: string): string {
+  if (!isAbsolute(program)) return program;
+  return `env PATH=${quoteForScript(dirname(program))}:"$PATH" ${quoteForScript(basename(program))}`;
+}
+
 export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const program = findOwnCommand(io.env);
-  const scripts = formatScripts(quoteForScript(program), [...new Set(['raftkv-tui', basename(program)])].map(quoteForScript));
+  const scripts = formatScripts(formatProgram(program), [...new Set(['raftkv-tui', basename(program)])].map(quoteForScript));
   await writeWithBackpressure(io.out, scripts[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)]);
   return 0;
 }

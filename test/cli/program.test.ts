@@ -59,6 +59,8 @@ describe('help', () => {
 
   it('names the pages of the manual on a topic that is not a command', async () => {
     expect(await cli(['help', 'install'])).toMatchObject({ exit: 0, out: expect.stringContaining('/docs/start/install.md\n') });
+    expect((await cli(['help', '../start/install.md#use-one-file'])).out).toMatch(/docs\/start\/install\.md\n$/);
+    expect((await cli(['help', 'manual'])).out).toMatch(/docs\/README\.md\n$/);
     expect((await cli(['help', 'client'])).out).toMatch(/guides\/client\.md\n.*reference\/client\.md\n$/);
     for (const link of ['docs/guides/faults.md', '../guides/faults.md'])
       expect((await cli(['help', link])).out).toMatch(/:\n.*\/docs\/guides\/faults\.md\n$/);

@@ -72,8 +72,9 @@ it("takes none of Node's arguments, but its NODE_OPTIONS", async () => {
 });
 
 it('prints pages of the manual, and steps that need only the file', async () => {
-  expect(await run('raftkv-tui --help')).toContain('Manual: "help tutorial"');
-  expect(await run('raftkv-tui help tutorial')).toBe(readPage('docs/start/tutorial.md'));
+  expect(await run('raftkv-tui --help')).toContain('Manual: "help manual"');
+  expect(await run('raftkv-tui help manual')).toBe(readPage('docs/README.md'));
+  expect(await run('raftkv-tui help tutorial')).toMatch(/^# (?!.*<!--).*raftkv-tui start 5/s);
   const [cited = ''] = /raftkv-tui help \S+\.md/.exec((await run('raftkv-tui check --help')).replace(/\s+/g, ' ')) ?? [];
   expect(await run(cited)).toBe(readPage('docs/reference/history-format.md'));
   expect(await run('raftkv-tui scenario figure-8 --update', 2)).toContain('raftkv-tui unpack');
@@ -82,6 +83,8 @@ it('prints pages of the manual, and steps that need only the file', async () => 
   renameSync(at('.bin/raftkv-tui'), at('kv'));
   const complete = `eval "$(./kv completion bash)"; COMP_LINE='./kv help tuto' COMP_POINT=14 _raftkv_tui ./kv tuto; echo $COMPREPLY`;
   expect(await run(complete)).toBe('tutorial\n');
+  expect(await run('./kv --help')).toContain(`sudo install `);
+  expect(await run('./kv init --for systemd --node n1=host1:7000 --out prod')).toContain('help executable');
   const [imageSteps = ''] = /(?<=Build the image.*\n).*\n.*/.exec(await run('./kv init --for compose --out dev')) ?? [];
   await run(`docker() { [ -f "$4/Dockerfile" ]; }\n${imageSteps}`);
 });

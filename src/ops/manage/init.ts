@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { composeMachines, createProjectName } from '../cluster/deployment/compose.ts';
-import { applyCommands, copyCommand, describeImageBuild } from '../cluster/deployment/deployment.ts';
+import { applyCommands, copyCommand, describeInstallation } from '../cluster/deployment/deployment.ts';
 import { podAddresses, serviceNames } from '../cluster/deployment/kubernetes.ts';
 import type { Deployment } from '../cluster/deployment/platform.ts';
 import { type MachineAddress, parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
@@ -93,7 +93,7 @@ export function describeMachineFolders(
     const commands = applyCommands(deployment, dir, machines).map((line) => `  ${line}`);
     return [
       wrote,
-      ...describeImageBuild(deployment, image),
+      ...describeInstallation(deployment, image),
       'Start the nodes:',
       ...commands,
       `Keep ${shown} secret: it has the tokens, and ca.key signs certificates.`,
