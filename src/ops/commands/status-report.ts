@@ -77,7 +77,7 @@ export function clusterStatusExitCode(status: ClusterStatus): 0 | 1 | 4 {
   return foreignEngineOf(status) !== null && status.nodes.some(({ unknown }) => unknown !== undefined) ? 1 : 0;
 }
 
-const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);
+export const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);
 
 /** The findings that `status` shows. Advice, which needs the cluster's events, is left to `doctor`. */
 function listProblems(status: ClusterStatus): readonly Finding[] {

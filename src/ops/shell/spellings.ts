@@ -22,7 +22,7 @@ const TRANSLATIONS: Readonly<Record<string, Translation>> = {
   setnx: (rest, first) => [replaceWord(first, 'cas'), ...rest, replaceWord(first, '--absent')],
   dbsize: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'range'), replaceWord(first, '--count')]),
   info: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'status')]),
-  ping: (rest, first) => (rest.length > 0 ? null : [replaceWord(first, 'status')]),
+  ping: (rest, first) => (rest.length > 0 ? null : healthCheckOf(first)),
   unlink: (rest, first) => [replaceWord(first, 'del'), ...rest],
   exists: ([key, ...rest], first) => (key === undefined || rest.length > 0 ? null : countOf(key, first)),
   del: delOf,
@@ -99,7 +99,13 @@ function countOf(key: CommandLineWord, first: CommandLineWord): readonly Command
 /** Translates etcdctl's `endpoint status` and `endpoint health`. Drops `--cluster`: `status` covers all nodes. */
 function endpointOf(rest: readonly CommandLineWord[], first: CommandLineWord): readonly CommandLineWord[] | null {
   const args = rest.filter(({ text }) => text !== '--cluster');
-  return isOne(args, 'status') || isOne(args, 'health') ? [replaceWord(first, 'status')] : null;
+  if (isOne(args, 'health')) return healthCheckOf(first);
+  return isOne(args, 'status') ? [replaceWord(first, 'status')] : null;
+}
+
+/** `ping` and `endpoint health` fail if no server runs, and scripts rely on that. */
+function healthCheckOf(first: CommandLineWord): readonly CommandLineWord[] {
+  return [replaceWord(first, 'status'), replaceWord(first, '--fail-if-stopped')];
 }
 
 const DELETE_FLAGS = listFlags({ ...DELETE_COMMAND.flags, fromKey: flag.switch('') });

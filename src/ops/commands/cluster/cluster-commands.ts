@@ -3,8 +3,9 @@
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
+import { flag } from '../flag.ts';
 import { parseNodeSet, parseSingleNodeId } from '../node-set.ts';
-import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus } from '../status-report.ts';
+import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus, isStopped } from '../status-report.ts';
 import { awaitTransfer } from './await-transfer.ts';
 
 const REFRESH_MS = 1_000;
@@ -14,12 +15,14 @@ const status = defineCommand({
   name: 'status',
   group: 'clusters',
   summary: 'Show every node with its role, term and log positions.',
+  flags: { failIfStopped: flag.switch('exit with 4 if a local cluster is stopped, as ping does') },
   examples: ['status'],
   effect: 'reads',
-  run: async ({ driver }) => {
+  run: async ({ driver }, { flags }) => {
     await driver.refresh(REFRESH_MS);
     const status = driver.status();
-    return { lines: formatClusterStatus(status), json: clusterStatusJson(status), exit: clusterStatusExitCode(status) };
+    const exit = flags.failIfStopped && status.dir !== null && isStopped(status) ? 4 : clusterStatusExitCode(status);
+    return { lines: formatClusterStatus(status), json: clusterStatusJson(status), exit };
   },
 });
 
