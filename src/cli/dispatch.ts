@@ -2,6 +2,7 @@
 
 import { escapeForTerminal } from '../base/safe.ts';
 import { quoteForUserShell } from '../base/text/quote.ts';
+import { joinWithConjunction } from '../base/text/wording.ts';
 import { UsageError } from '../base/usage-error.ts';
 import { isPath } from '../ops/cluster/files/home.ts';
 import { argvName, type CommandArgs, type CommandSpec, effectOf } from '../ops/commands/command.ts';
@@ -18,6 +19,7 @@ import {
   skipsTlsVerification,
 } from '../ops/terminal/etcd-target.ts';
 import type { CliCommandInvocation, CliIo, GlobalCliOptions } from '../ops/terminal/io.ts';
+import { repeatLine } from '../ops/terminal/repeat-line.ts';
 import { readUserSettings } from '../ops/terminal/settings-file.ts';
 import { wrongCountError } from './argv-mistake.ts';
 import { GLOBAL_FLAGS, printableValueOf, typedClusterFlags } from './global-flags.ts';
@@ -40,6 +42,7 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
   const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };
+  warnOfOverriddenFlags(spec, args, invocation);
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
   if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
   const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
@@ -59,6 +62,19 @@ function warnOfUnverifiedTls({ env, err }: CliIo, { etcd, urls }: GlobalCliOptio
     });
   if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:')))
     err.write("warning: etcd's certificates are not verified, so an impostor could read your password and data\n");
+}
+
+function warnOfOverriddenFlags(spec: CommandSpec, { flags }: CommandArgs, invocation: CliCommandInvocation): void {
+  const changed = listFlags(spec.flags).filter(({ key, absent }) => flags[key] !== absent);
+  for (const winner of changed) {
+    const names = changed.filter(({ key }) => spec.overrides?.[winner.key]?.includes(key)).map(({ name }) => name);
+    if (names.length === 0) continue;
+    const ignored = `${joinWithConjunction(names.map((name) => `--${name}`))} ${names.length === 1 ? 'has' : 'have'} no effect`;
+    const line = repeatLine(argvName(spec), invocation, Object.fromEntries(names.map((name) => [name, null])));
+    invocation.io.err.write(
+      `warning: ${escapeForTerminal(`${ignored} together with --${winner.name}. This line does the same: ${line}`)}\n`,
+    );
+  }
 }
 
 function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly string[] {

@@ -106,7 +106,10 @@ export async function showClusterUntilExit(
   }
 }
 
-type ModeOptions = Pick<ConsoleOptions, 'writable' | 'startsTraffic' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'>;
+type ModeOptions = Pick<
+  ConsoleOptions,
+  'writable' | 'startsTraffic' | 'warning' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'
+>;
 
 /** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
 async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: ModeOptions): Promise<number> {

@@ -19,6 +19,7 @@ import {
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
+import { warnAfterFailedStart, warnOfStartSettings } from '../../ops/manage/setting-warnings.ts';
 import { clusterSelectionFromOptions } from '../../ops/manage/stop.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -48,8 +49,11 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
       progressReporter(line, () => void preload(invocation, detach).catch(() => {})),
     );
   } catch (error) {
-    if (!interrupt.signal.aborted) throw error;
     line.end();
+    if (!interrupt.signal.aborted) {
+      await warnAfterFailedStart(invocation, wanted);
+      throw error;
+    }
     io.err.write('interrupted: stopped the nodes that had started\n');
     return EXIT_INTERRUPTED;
   } finally {
@@ -57,6 +61,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     interrupt.done();
   }
   warnOfExposedTokens(started.dir, io.err);
+  const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
@@ -67,7 +72,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   const opened = await openAnyLocalCluster(started.file.name, { ...homeOption(globals), ...started.hold });
   const driver = protectWrites(opened, { env: io.env, isOpen: true });
   await waitForInitialClusterStatus(driver);
-  return showClusterUntilExit(invocation, driver, { startsTraffic: flags.traffic });
+  return showClusterUntilExit(invocation, driver, { startsTraffic: flags.traffic, warning });
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */

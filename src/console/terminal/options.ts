@@ -28,6 +28,8 @@ export interface ConsoleOptions {
   /** Whether the console may change the cluster immediately (default). False: it is read-only until the user permits changes. */
   readonly writable?: boolean;
   readonly startsTraffic?: boolean;
+  /** Shown on the status line at first, since the console hides what its command has printed. */
+  readonly warning?: string | null;
   /** Starts the texts of a scenario, and returns a function that stops them. */
   readonly narration?: (show: (text: string | null) => void) => () => void;
   readonly lessons?: LessonController;

@@ -128,7 +128,7 @@ class Session {
       wall: this.#timers.wall(),
     });
     this.#store = new Store(start, draw, (effect) => this.#effects.carryOut(effect));
-    this.#reportKeyProblem(options.keys?.problems[0]);
+    this.#showWarning(options.warning ?? options.keys?.problems[0]);
   }
 
   #createEffectRunner(history: LineHistory): EffectRunner {
@@ -154,7 +154,7 @@ class Session {
     });
   }
 
-  #reportKeyProblem(text: string | undefined): void {
+  #showWarning(text: string | undefined): void {
     if (text !== undefined) this.#store.dispatch({ type: 'flash', text, severity: 'warn' });
   }
 

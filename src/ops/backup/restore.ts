@@ -16,6 +16,7 @@ import { writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/node-flags.ts';
 import { describeMachineFolders } from '../manage/init.ts';
+import { warnOfFolderSettings, warnOfLocalSettings } from '../manage/setting-warnings.ts';
 import { clusterSelectionFromOptions } from '../manage/stop.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -57,6 +58,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     restored.seed,
   );
   warnOfExposedTokens(dir, io.err);
+  warnOfLocalSettings(io, { dir, file });
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,
@@ -89,6 +91,7 @@ async function restoreForMachines(
     settings: restored.settings,
     fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
+  warnOfFolderSettings(io, created.dir, restored.settings, machines.length, true);
   const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines, deployment)];
   await printLinesOrJson(io, globals, lines, { ...created, ...toJson(restored) });
   return 0;

@@ -31,6 +31,26 @@ export function describeSetting(settings: ClusterSettings, name: SettingName): s
   return value.noLogin === true ? `${name} with noLogin` : name;
 }
 
+export interface SlowHeartbeat {
+  /** A sentence that names both settings. */
+  readonly text: string;
+  /** An election timeout that fits the heartbeat. */
+  readonly electionMs: number;
+}
+
+/** Null unless followers time out between two heartbeats. Such settings are allowed, since they make a good experiment. */
+export function findSlowHeartbeat(
+  settings: Pick<ClusterSettings, 'heartbeatMs' | 'electionMs'>,
+  nodeCount: number,
+): SlowHeartbeat | null {
+  const { heartbeatMs = LIMITS.heartbeatMs, electionMs = LIMITS.electionMs } = settings;
+  if (nodeCount < 2 || heartbeatMs < electionMs) return null;
+  return {
+    text: `heartbeatMs ${heartbeatMs} is not below electionMs ${electionMs}, so followers start elections between two heartbeats.`,
+    electionMs: Math.min((heartbeatMs * LIMITS.electionMs) / LIMITS.heartbeatMs, LIMITS.maxElectionMs),
+  };
+}
+
 /** What the last update of the operator's folder knew. It distinguishes an edit of access.json from a change on the machines. */
 export interface SettingsRecord {
   readonly written: ClusterSettings;

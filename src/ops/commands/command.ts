@@ -189,6 +189,8 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly summary: string;
   readonly params: readonly CommandParamSpec[];
   readonly flags: F;
+  /** For a switch, the flags that have no effect together with it. The command line warns of them. */
+  readonly overrides?: Readonly<Record<string, readonly string[]>>;
   /** Complete lines, without the name of the program. */
   readonly examples: readonly string[];
   /** Replaces `examples` in `--help`, if a line must name its cluster on the command line. */

@@ -46,6 +46,7 @@ const FINDING_KINDS = [
   'busy-node',
   'overloaded',
   'poor-link',
+  'slow-heartbeat',
   'leader-flaps',
   'lag',
   'catching-up',

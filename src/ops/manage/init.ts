@@ -13,6 +13,7 @@ import { createMachineFolders, type MachineFolders, type MachineFoldersOptions }
 import { nodeSettings } from '../commands/node-flags.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
+import { warnOfFolderSettings } from './setting-warnings.ts';
 
 const EXAMPLE = 'raftkv-tui init --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod';
 const DEFAULT_CONTAINERS = 3;
@@ -35,6 +36,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
     settings: nodeSettings(flags),
     ...(image !== null && { image }),
   });
+  warnOfFolderSettings(io, created.dir, nodeSettings(flags), machines.length, true);
   if (machines.length % 2 === 0 && !globals.quiet) {
     const fewer = machines.length - 1;
     io.err.write(`${machines.length} nodes tolerate only as many failures as ${fewer}: an odd number is better\n`);

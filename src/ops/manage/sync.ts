@@ -12,6 +12,7 @@ import { type Contact, readLiveAccess } from '../cluster/members/live-access.ts'
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { StatusLine } from '../terminal/status-line.ts';
+import { warnOfFolderSettings } from './setting-warnings.ts';
 
 export async function runSync({ io, globals, args, flags }: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
@@ -32,6 +33,7 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
     learners,
   });
   await write();
+  warnOfFolderSettings(io, dir, access.settings, access.members.length, flags.offline);
   const { runningClusterId } = live;
   const { quotaBytes } = access.settings;
   const quota = quotaBytes === undefined ? 'no quota' : `quota ${formatByteSize(quotaBytes)}`;

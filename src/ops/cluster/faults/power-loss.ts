@@ -5,6 +5,7 @@ import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts'
 import { removeFolder, rename } from '../../../base/file-system.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { clusterFilePaths } from '../files/directory.ts';
+import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
 import { decodeInTurns, replayDiskOperations } from './operation-replay.ts';
 
 /**
@@ -36,8 +37,9 @@ export async function readDiskOperationLog(dir: string, id: string): Promise<Buf
     return await readFile(clusterFilePaths.operations(dir, id));
   } catch (error) {
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
+    const start = cliCommandForCluster(findUnusedClusterDir(dir), 'start --operation-log');
     throw new ClusterError(
-      `${id} does not log its disk operations, so a power loss cannot be simulated. Start a cluster with: raftkv-tui start --operation-log; or restart ${id}, if its log grew too long.`,
+      `${id} does not log its disk operations, so a power loss cannot be simulated. If its log grew too long, restart ${id}. Otherwise, start a new cluster that logs them: ${start}`,
     );
   }
 }

@@ -43,6 +43,14 @@ export function cliCommandForCluster(dir: string, command: string): string {
   return formatLine('argv', command, [], clusterFlagsOfFolder(dir));
 }
 
+/** The folder for another cluster beside the one in `dir`, such as `default-2`. */
+export function findUnusedClusterDir(dir: string): string {
+  for (let number = 2; ; number += 1) {
+    const other = join(dirname(dir), `${basename(dir).slice(0, 56)}-${number}`);
+    if (!existsSync(other)) return other;
+  }
+}
+
 /** The flags that select the local cluster in `dir`. */
 export function clusterFlagsOfFolder(dir: string): TypedFlags {
   const [cluster, home] = [basename(dir), dirname(resolve(dir))];

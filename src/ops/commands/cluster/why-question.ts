@@ -33,7 +33,7 @@ export function answerWhyQuestion(
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
   const linesFor = (isWanted: (finding: Finding) => boolean): readonly string[] =>
     findingLines(problems.filter(isWanted), target);
-  const alarms = linesFor(({ severity }) => severity === 'error' || problems.some(isOutage));
+  const alarms = linesFor(({ kind, severity }) => severity === 'error' || kind === 'slow-heartbeat' || problems.some(isOutage));
   if (about === null) return [...whyNow(context), ...linesFor(() => true)];
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
   if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...alarms];

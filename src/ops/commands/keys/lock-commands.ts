@@ -40,7 +40,7 @@ const PROGRAM: CommandParamSpec = {
 const FLAGS = {
   ttl: ttlFlag('the TTL: how long it stays held after its holder dies').default('10s'),
   deadline: flag.duration('wait this long for the holder or for a quorum (default: only for the holder, without a limit)'),
-  try: flag.switch('do not wait; exit with 4 if it is already held'),
+  try: flag.switch('do not wait; exit with 4 if it is already held, which lasts only until the program of its holder ends'),
   leaveBackground: flag.switch('release it when the program ends, and leave its background processes running'),
 };
 
@@ -50,6 +50,7 @@ export const LOCK_COMMAND = defineCommand({
   summary: 'Hold a lock until Ctrl-C, or while a program runs. The program is stopped if the lock is lost.',
   params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
   flags: FLAGS,
+  overrides: { try: ['deadline'] },
   examples: [
     'lock reports',
     'lock reports -- ./write-report.sh',
@@ -76,6 +77,7 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
     owner: flag.switch('only show the value of the current leader; exit code 3 when there is none'),
     listen: flag.switch('only show the value of each leader, until Ctrl-C'),
   },
+  overrides: { try: ['deadline'] },
   examples: [
     'claim scheduler http://10.0.0.7:8080',
     'claim scheduler http://10.0.0.7:8080 -- ./scheduler',

@@ -31,6 +31,7 @@ export const CLUSTER_PROGRAMS = [
       operationLog: flag.switch('record disk operations in a new cluster (needed for fault power-loss)'),
       ...CONSOLE_FLAGS,
     },
+    overrides: { detach: Object.keys(CONSOLE_FLAGS) },
     examples: [
       'start',
       'start 5 --traffic',
@@ -141,6 +142,7 @@ export const CLUSTER_PROGRAMS = [
       diagnose: flag.switch('check each step of the connection instead of opening the console'),
       ...CONSOLE_FLAGS,
     },
+    overrides: { diagnose: ['write', ...Object.keys(CONSOLE_FLAGS)] },
     examples: [
       'attach',
       'attach demo',

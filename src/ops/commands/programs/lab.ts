@@ -169,6 +169,7 @@ export const LAB_PROGRAMS = [
       keep: flag.switch('keep the data and the logs of the nodes (always kept after a failure)'),
       out: flag.file('the folder for report, history and events (default: a new temporary folder)', 'dir'),
     },
+    overrides: { operator: ['seconds', 'nodes', 'clients', 'least'] },
     examples: [
       'torture',
       'torture --console',

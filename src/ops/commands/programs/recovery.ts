@@ -14,10 +14,11 @@ export const RECOVERY_PROGRAMS = [
     group: 'backup and recovery',
     summary: 'Save all keys with their versions at one revision, while writes continue.',
     flags: {
-      verify: flag.switch('check every byte of a backup; needs no cluster'),
+      verify: flag.switch('check every byte of a backup, which may be gzipped; needs no cluster'),
       rev: revisionFlag('back up an older revision that is still in the history; 0 is the newest'),
       from: flag.text("save this node's own data, without a quorum; the backup is marked as possibly stale", 'node'),
     },
+    overrides: { verify: ['rev'] },
     examples: [
       'backup monday.backup',
       'backup rescue.backup --from n2',
@@ -41,7 +42,10 @@ export const RECOVERY_PROGRAMS = [
     cluster: 'local',
     remoteFlag: 'live',
     params: [
-      param('<file>', 'a backup, the data folder of a stopped node, or a snapshot from it; - reads standard input'),
+      param(
+        '<file>',
+        'a backup, which may be gzipped, the data folder of a stopped node, or a snapshot from it; - reads standard input',
+      ),
       param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
     ],
     group: 'backup and recovery',

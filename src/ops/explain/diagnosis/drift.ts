@@ -1,9 +1,13 @@
-/** Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. */
+/**
+ * Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. Also finds
+ * settings that cannot work together.
+ */
+import { LIMITS } from '../../../base/limits.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { CredentialFingerprint } from '../../../store/net/api/service.ts';
 import type { ClusterSettings } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
-import { describeSetting, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
+import { describeSetting, findSlowHeartbeat, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { describePlannedRestart, isLocal, onMachines, RELOAD_NOTE, replaceFiles } from './remedies.ts';
 import { isReporting } from './reports.ts';
@@ -21,6 +25,7 @@ export function findDrift(
   return [
     ...(audit === undefined ? [] : kinds.flatMap((kind) => compareCredentials(cluster, audit, kind, explained))),
     ...settings.flatMap((name) => compareSetting(cluster, audit?.folder?.settings, name)),
+    ...findConflictingSettings(cluster),
     ...findMissingHostNames(cluster, audit),
     ...findOutdatedFolder(cluster, audit),
   ];
@@ -65,6 +70,34 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
       : [{ ...byHand(`change the value under "settings" in ${file}`), when: 'if that file has the wrong value' }]),
   ];
   return [{ ...finding, remedy }];
+}
+
+/** Any node may lead, so the slowest heartbeat counts. */
+function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
+  const nodes = cluster.nodes.filter(isReporting).flatMap(({ id, status: { settings } }) => (settings ? { id, settings } : []));
+  const heartbeatMs = Math.max(...nodes.map(({ settings }) => settings.heartbeatMs ?? LIMITS.heartbeatMs));
+  const affected = nodes.flatMap(({ id, settings }) => {
+    const slow = findSlowHeartbeat({ ...settings, heartbeatMs }, cluster.nodes.length);
+    return slow === null ? [] : [{ id, ...slow }];
+  });
+  const [first] = affected;
+  if (first === undefined) return [];
+  const { text, electionMs } = first;
+  const ids = affected.map(({ id }) => id);
+  const edit = `set "electionMs": ${electionMs}`;
+  const remedy = isLocal(cluster)
+    ? [byHand(`${edit} under "options" in ${cluster.dir}/cluster.json`), runCommand('stop'), runCommand('start', '--detach')]
+    : [
+        ...(cluster.operatorDir === undefined
+          ? [onMachines(cluster, ids, `${edit} in the node.json of ${list(ids)}`)]
+          : [
+              byHand(`${edit} under "settings" in ${cluster.operatorDir}/access.json`),
+              runCommand('sync'),
+              onMachines(cluster, ids, `make the same change in the node.json of ${list(ids)}`),
+            ]),
+        byHand('restart one node at a time, each after can-stop NODE --wait 2m has succeeded'),
+      ];
+  return [{ kind: 'slow-heartbeat', severity: 'warn', nodes: ids, text, evidence: [], remedy }];
 }
 
 function describeEdit(settings: ClusterSettings, name: SettingName): string {

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit } from '../../../../src/ops/cluster/driver.ts';
+import { answerWhyQuestion } from '../../../../src/ops/commands/cluster/why-question.ts';
 import { listUncompared } from '../../../../src/ops/explain/diagnosis/drift.ts';
 import type { CredentialFingerprint } from '../../../../src/store/net/api/service.ts';
-import { fakeClusterStatus, fakeIds } from '../../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeIds } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
 const remote = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod' };
@@ -93,5 +94,27 @@ describe('settings', () => {
 
   it('of an older release are not taken for defaults', () => {
     expect(examine(running(slow, slow))).toEqual([]);
+  });
+});
+
+describe('a heartbeat that is not below the election timeout', () => {
+  const withSettings = (settings: object, cluster = remote): typeof remote => ({
+    ...cluster,
+    nodes: cluster.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, settings } })),
+  });
+
+  it('is a finding, whose remedy restarts one node at a time', () => {
+    const findings = examine(withSettings({ heartbeatMs: 500 }));
+    expect(findings).toMatchObject([
+      { kind: 'slow-heartbeat', text: expect.stringContaining('heartbeatMs 500 is not below electionMs 500') },
+    ]);
+    expect(findings[0]?.remedy.at(-1)).toMatchObject({ text: expect.stringMatching(/one node at a time.*can-stop/) });
+    expect(examine(withSettings({ heartbeatMs: 500, electionMs: 5_000 }))).toEqual([]);
+    expect(examine(withSettings({ heartbeatMs: 500 }, { ...remote, nodes: fakeClusterStatus(1).nodes }))).toEqual([]);
+  });
+
+  it.each([null, 'leader', 'n2'])('is named by why %s', (about) => {
+    const context = { status: withSettings({ heartbeatMs: 1_000 }), events: [], wall: FAKE_NOW, failure: null };
+    expect(answerWhyQuestion(context, about, { marked: [], cursor: null }).join()).toContain('heartbeatMs 1000');
   });
 });
