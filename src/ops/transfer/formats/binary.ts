@@ -6,13 +6,30 @@ type Refusal = readonly [what: string, next: string];
 const AS_CSV = 'save it as CSV';
 const UTF32: Refusal = ['UTF-32', 'import <(iconv -f UTF-32 -t UTF-8 FILE) FLAGS'];
 
+export interface Compression {
+  readonly name: string;
+  /** A command that writes the file's contents to standard output. */
+  readonly reader: string;
+}
+
 /** Offset and bytes of each signature. */
+const COMPRESSIONS: readonly (readonly [number, string, Compression])[] = [
+  [0, '\x1f\x8b', { name: 'gzip', reader: 'zcat' }],
+  [0, '\x28\xb5\x2f\xfd', { name: 'zstd', reader: 'zstdcat' }],
+  [0, '\xfd7zXZ\0', { name: 'xz', reader: 'xzcat' }],
+  [4, '1AY&SY', { name: 'bzip2', reader: 'bzcat' }],
+  [0, '\x04\x22\x4d\x18', { name: 'lz4', reader: 'lz4cat' }],
+  [0, 'PK\x03\x04', { name: 'zip', reader: 'unzip -p' }],
+];
+/** `identifyCompression` needs this many bytes. */
+export const COMPRESSION_HEAD_BYTES = 10;
+
+/** The first match counts. */
 const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
-  [0, '\x1f\x8b', ['compressed with gzip', 'import <(zcat FILE) FLAGS']],
-  [0, '\x28\xb5\x2f\xfd', ['compressed with zstd', 'import <(zstdcat FILE) FLAGS']],
-  [0, '\xfd7zXZ\0', ['compressed with xz', 'import <(xzcat FILE) FLAGS']],
-  [4, '1AY&SY', ['compressed with bzip2', 'import <(bzcat FILE) FLAGS']],
   [0, 'PK\x03\x04', ['a zip archive or a spreadsheet', AS_CSV]],
+  ...COMPRESSIONS.map(
+    ([at, bytes, { name, reader }]) => [at, bytes, [`compressed with ${name}`, `import <(${reader} FILE) FLAGS`]] as const,
+  ),
   [0, '\xd0\xcf\x11\xe0', ['an Excel or Office file', AS_CSV]],
   [0, '\xff\xfe\0\0', UTF32],
   [0, '\0\0\xfe\xff', UTF32],
@@ -36,14 +53,20 @@ export function isBackup(head: Buffer): boolean {
   return head.toString('latin1', 0, 4) === '3RSN' && head.subarray(8, 12).includes(0);
 }
 
+function findSignature<T>(head: Buffer, signatures: readonly (readonly [number, string, T])[]): T | null {
+  return signatures.find(([at, bytes]) => head.toString('latin1', at, at + bytes.length) === bytes)?.[2] ?? null;
+}
+
+export const identifyCompression = (head: Buffer): Compression | null => findSignature(head, COMPRESSIONS);
+
 /** Null if the file may be text. A key may begin like a signature or hold zero bytes, so neither decides alone. */
 export function identifyBinary(head: Buffer, encoding: string): Refusal | null {
   const probe = head.subarray(0, PROBE_BYTES);
   // The probe may end inside a character.
   const isValid = [0, 1, 2, 3].some((cut) => isUtf8(head.subarray(0, PROBE_BYTES - cut)));
   if (isValid && probe.every((byte) => byte >= 0x09)) return null;
-  const known = SIGNATURES.find(([at, bytes]) => probe.toString('latin1', at, at + bytes.length) === bytes);
-  if (known !== undefined) return known[2];
+  const known = findSignature(probe, SIGNATURES);
+  if (known !== null) return known;
   if (isValid || !probe.includes(0) || encoding.startsWith('utf-16')) return null;
   return ['binary', 'store it as one value with: put KEY - < FILE; for UTF-16 text, add --encoding utf-16le'];
 }
