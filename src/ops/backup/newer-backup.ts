@@ -1,9 +1,7 @@
 /** A store that has lost its data starts again at a low revision. Its scheduled backup must not replace the last good one. */
-import { constants } from 'node:fs';
-import { copyFile, link, realpath, stat } from 'node:fs/promises';
-import { systemErrorCodeOf } from '../../base/cluster-error.ts';
-import { fsyncFile } from '../../base/file-system.ts';
+import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/usage-error.ts';
+import { keepFile } from '../transfer/keep-file.ts';
 import { verifyBackupFile } from './backup-file.ts';
 
 export interface KeptBackup {
@@ -20,16 +18,5 @@ export async function keepNewerBackup(path: string, revision: number, input: Nod
     throw new UsageError(error.message, { next: 'it may be a newer backup, so it stays; move it, or name another file' });
   });
   if (old === null || old.revision <= revision) return null;
-  const source = await realpath(path);
-  for (let attempt = 1; ; attempt += 1) {
-    const file = `${source}.revision-${old.revision}${attempt === 1 ? '' : `-${attempt}`}`;
-    try {
-      // Some file systems have no hard links.
-      await link(source, file).catch(() => copyFile(source, file, constants.COPYFILE_EXCL));
-      await fsyncFile(file);
-      return { file, keys: old.keys, revision: old.revision };
-    } catch (error) {
-      if (systemErrorCodeOf(error) !== 'EEXIST') throw error;
-    }
-  }
+  return { file: await keepFile(path, `revision-${old.revision}`), keys: old.keys, revision: old.revision };
 }

@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
 import { formatElapsedTime } from '../../base/text/duration.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
@@ -24,6 +25,7 @@ import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
+import { describeMisleadingName, keepReplacedFile } from './misleading-name.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
 
 export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
@@ -40,12 +42,16 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   const startedAt = performance.now();
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
-    const { keys, leased, oversized, revision } = await copy(invocation, {
+    const warning = describeMisleadingName(invocation, path);
+    const { keys, leased, oversized, revision, kept } = await copy(invocation, {
       kv: driver.kv,
       format,
       target,
       signal: interrupt.signal,
+      keepsOldFile: warning !== null,
     });
+    if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
+    if (kept !== null) io.err.write(`warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n`);
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
@@ -62,6 +68,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       ...(leased === 0 ? {} : { leased }),
       ...(oversized === 0 ? {} : { oversized }),
       ...(limited === null ? {} : { limited }),
+      ...(kept === null ? {} : { kept }),
     };
     if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
     else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
@@ -131,6 +138,7 @@ interface ExportJob {
   readonly format: ExportFormat;
   readonly target: ExportTarget;
   readonly signal: AbortSignal;
+  readonly keepsOldFile: boolean;
 }
 
 interface ExportTotals {
@@ -142,7 +150,10 @@ interface ExportTotals {
   readonly revision: number | null;
 }
 
-async function copy(invocation: CliCommandInvocation<'export'>, work: ExportJob): Promise<ExportTotals> {
+async function copy(
+  invocation: CliCommandInvocation<'export'>,
+  work: ExportJob,
+): Promise<ExportTotals & { readonly kept: string | null }> {
   const { kv, signal, target } = work;
   const { anyRevision, prefix } = invocation.flags;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
@@ -151,8 +162,9 @@ async function copy(invocation: CliCommandInvocation<'export'>, work: ExportJob)
     const exported = await (anyRevision
       ? write(() => readRangePages(kv, { prefix }, { deadlineMs: PAGE_DEADLINE_MS, signal }, undefined, false))
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
+    const kept = work.keepsOldFile ? await keepReplacedFile(invocation.args[0] ?? '-') : null;
     await target.finish();
-    return exported;
+    return { ...exported, kept };
   } catch (error) {
     await target.discard();
     const lost = target.restart === null ? describeLostRevision(error) : null;

@@ -1,0 +1,42 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { cli, type Run } from '../../cli/fake-io.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
+
+let dir = '';
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftkv-export-'));
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+async function exportTo(name: string, ...flags: string[]): Promise<Run> {
+  const cluster = fakeCluster();
+  await cluster.kv.put('PORT', '1');
+  return cli(['export', join(dir, name), '--quiet', ...flags], { cluster });
+}
+
+it.each(['app.env', '.env.local', 'app.YAML', 'keys.ndjson.gz'])('warns of %s, and keeps the old file', async (name) => {
+  writeFileSync(join(dir, name), 'PORT=8080\n');
+  const { exit, err } = await exportTo(name);
+  expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*--format/)]);
+  expect(readFileSync(/kept as (.*)/.exec(err)?.[1] ?? '', 'utf8')).toBe('PORT=8080\n');
+  expect(readFileSync(join(dir, name), 'utf8')).toBe('{"key":"PORT","value":"1"}\n');
+});
+
+it('keeps the original and one earlier export, however often it is repeated', async () => {
+  writeFileSync(join(dir, 'app.env'), 'PORT=8080\n');
+  for (let count = 0; count < 4; count += 1) await exportTo('app.env');
+  expect(readdirSync(dir)).toEqual(['app.env', 'app.env.before-export', 'app.env.before-export-2']);
+  expect(readFileSync(join(dir, 'app.env.before-export'), 'utf8')).toBe('PORT=8080\n');
+});
+
+it.each([['keys'], ['keys.txt'], ['keys.jsonl'], ['app.env.json'], ['app.env.old.csv'], ['app.env', '--format', 'ndjson']])(
+  'replaces %s in silence',
+  async (name = '', ...flags) => {
+    writeFileSync(join(dir, name), 'old');
+    expect(await exportTo(name, ...flags)).toMatchObject({ exit: 0, err: '' });
+    expect(readdirSync(dir)).toEqual([name]);
+  },
+);
