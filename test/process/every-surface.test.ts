@@ -34,7 +34,11 @@ async function runTable(surface: Surface, rows = TABLE): Promise<{ line: string;
     const { exit, out } = await surface(line.replace('{lease}', String(lease)).replace('{hex}', lease.toString(16)));
     const parts = out.split('\n').flatMap((part) => (part === '' ? [] : [JSON.parse(part)]));
     if (line.startsWith('lease grant')) lease = parts[0].lease;
-    const json = JSON.stringify(parts, (name, value) => (VARYING.has(name) ? typeof value : value));
+    const json = JSON.stringify(parts, (name, value) => {
+      // The name of a writer depends on the token of the surface, and may be absent.
+      if (name === 'writer') return undefined;
+      return VARYING.has(name) ? typeof value : value;
+    });
     results.push({ line, exit, json: json.replaceAll(/job\/\w+/g, 'job/') });
   }
   return results;

@@ -4,6 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import type { KeyHistoryWithOptionalOrigins } from '../../client/kv-client.ts';
 import type { ClusterDriver, NodeProcessState } from '../../ops/cluster/driver.ts';
+import { readWriterNames, type WriterNames } from '../../ops/commands/keys/writer-names.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { canReadKeys, type Revisions, shownRevisions } from './key-moment.ts';
 import { isStoreNewer, type Loading, load, NOT_LOADED, readOrStale, reloadMs } from './load.ts';
@@ -18,6 +19,7 @@ export type ReplicaAnswer =
 
 interface LoadedKeyDetail {
   readonly history: KeyHistoryWithOptionalOrigins | null;
+  readonly writers?: WriterNames;
   readonly problem: string | null;
   readonly answers: ReadonlyMap<NodeId, ReplicaAnswer>;
 }
@@ -79,7 +81,9 @@ export async function readDetail(driver: ClusterDriver, key: string, at: Revisio
     kv.history(key, { limit: MAX_VERSIONS }, options),
   );
   const history = 'problem' in read ? { history: null, problem: read.problem } : { history: read.result, problem: null };
-  return { ...history, answers: new Map(await Promise.all(answers)) };
+  // Only the leader is asked for the names.
+  const origins = driver.status().leader === null ? [] : (history.history?.versions.map(({ origin }) => origin) ?? []);
+  return { ...history, writers: await readWriterNames(driver, key, origins), answers: new Map(await Promise.all(answers)) };
 }
 
 export async function readReplica(

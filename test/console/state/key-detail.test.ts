@@ -107,6 +107,14 @@ describe('what each node has', () => {
 });
 
 describe('asking for a key', () => {
+  it('names the sessions that usage knows', async () => {
+    const driver = new FakeDriver(fakeClusterStatus(3));
+    driver.kv.versions.set('k', [{ ...put('1', 1), origin: { index: asLogIndex(1), time: asWallClockTime(0), session: 7 } }]);
+    const rows = [{ prefix: 'k', keys: 1, bytes: 1, writes: 1, writers: [{ session: 7, name: 'web', writes: 1 }] }];
+    const usage = async () => ({ keys: 1, rows, recentWrites: 1, since: 0 });
+    expect((await readDetail({ ...driver, usage }, 'k', null)).writers).toEqual(new Map([[7, 'web']]));
+  });
+
   it('asks each running node alone, and the cluster for the history', async () => {
     const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }));
     driver.kv.set('k', '1');

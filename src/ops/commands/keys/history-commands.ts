@@ -1,5 +1,6 @@
 /** The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and delete old revisions. */
 
+import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { formatElapsedTime } from '../../../base/text/duration.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
@@ -27,10 +28,11 @@ import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOpt
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
-import { formatChangedValue, INCOMPLETE_LIST, readRecentChanges, readTimes } from './recent-changes.ts';
+import { formatChangedValue, formatTime, INCOMPLETE_LIST, readOrigins, readRecentChanges } from './recent-changes.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
+import { formatWriter, readWriterNames, type WriterNames, writerNameOf } from './writer-names.ts';
 
 const DEFAULT_VERSIONS = 50;
 
@@ -57,7 +59,16 @@ const history = defineCommand({
     const key = getRequiredArgument(args, 'key');
     const max = args.flags.limit ?? DEFAULT_VERSIONS;
     const { versions, ...last } = await versionsOf(context, args, key, max === 0 ? Number.POSITIVE_INFINITY : max);
-    const json = { key, versions: versions.map(keyVersionToJson), ...last };
+    const names = await nameWriters(
+      context,
+      key,
+      versions.map(({ origin }) => origin),
+    );
+    const named = versions.map((each) => ({
+      ...keyVersionToJson(each),
+      ...defined({ writer: writerNameOf(names, each.origin) }),
+    }));
+    const json = { key, versions: named, ...last };
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatElapsedTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
     if (versions.length === 0) {
@@ -67,9 +78,19 @@ const history = defineCommand({
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
     const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : compacted;
-    return { lines: versions.map(versionLine), raw, json, exit: 0, trailer, table: tableOf(versions), ...notice };
+    const lines = versions.map((version) => versionLine(version, names));
+    return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...notice };
   },
 });
+
+/** A scenario would show the further reads as messages, and a past state has no names. */
+async function nameWriters(
+  { driver, wall }: CommandContext,
+  name: string,
+  origins: readonly KeyVersionWithOptionalOrigin['origin'][],
+): Promise<WriterNames> {
+  return wall === undefined ? readWriterNames(driver, name, origins) : new Map();
+}
 
 /** The keys of a folder may all be deleted, so a name that ends like one gets the advice in any case. */
 async function adviseOnFolder(
@@ -97,7 +118,10 @@ async function listPrefixHistory(
     { prefix, limit, before },
     options,
   );
-  const times = await readTimes(context.driver, changes, options);
+  const origins = await readOrigins(context.driver, changes, options);
+  const names = await nameWriters(context, prefix, [...origins.values()]);
+  const writerOf = (change: PutOrDeleteEvent): string | undefined => writerNameOf(names, origins.get(change.revision));
+  const named = changes.map((change) => ({ ...watchEventToJson(change), ...defined({ writer: writerOf(change) }) }));
   const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
   const older = more ? `for older changes, add --before ${since}` : compacted;
   const extent = isComplete ? older : INCOMPLETE_LIST;
@@ -105,13 +129,14 @@ async function listPrefixHistory(
     String(change.revision),
     quoteConsoleShellWord(change.key),
     formatChangedValue(change),
-    times.get(change.revision) ?? '',
+    formatTime(origins.get(change.revision)),
+    writerOf(change) ?? '',
   ]);
   return noteReadablePart(context.driver, prefix, {
     lines: rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
     raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
-    json: { prefix, changes: changes.map(watchEventToJson), more, since, revision, ...(!isComplete && { incomplete: true }) },
-    table: { columns: ['REV', 'KEY', 'VALUE', 'TIME'], rows },
+    json: { prefix, changes: named, more, since, revision, ...(!isComplete && { incomplete: true }) },
+    table: { columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'], rows },
     exit: rows.length === 0 ? 3 : 0,
     trailer: `rev ${revision}  ${extent}  ${formatElapsedTime(performance.now() - started)}`,
     ...(since > 1 && { notice: extent }),
@@ -146,26 +171,23 @@ function describeExtent({ more, compactedBelow }: Pick<KeyHistoryWithOptionalOri
   return compactedBelow === 0 ? 'all versions' : `versions replaced before rev ${compactedBelow} are compacted`;
 }
 
-function versionLine(version: KeyVersionWithOptionalOrigin): string {
+function versionLine(version: KeyVersionWithOptionalOrigin, names: WriterNames): string {
   const { revision, origin } = version;
   const what = version.type === 'put' ? `v${version.kv.version} ${formatStoredValue(version.kv.value)}` : '(deleted)';
-  const who = origin === null ? '' : `  ${new Date(origin.time).toISOString()}  index ${origin.index}${writerOf(origin.session)}`;
-  return `rev ${revision}  ${what}${who}`;
+  const when = origin === null ? '' : `  ${formatTime(origin)}  index ${origin.index}`;
+  const writer = origin?.session == null ? '' : `  ${formatWriter(origin.session, names.get(origin.session))}`;
+  return `rev ${revision}  ${what}${when}${writer}`;
 }
 
-function tableOf(versions: readonly KeyVersionWithOptionalOrigin[]): CommandResultTable {
+function tableOf(versions: readonly KeyVersionWithOptionalOrigin[], names: WriterNames): CommandResultTable {
   const rows = versions.map((version) => {
     const { revision, origin } = version;
     const [number, value] =
       version.type === 'put' ? [String(version.kv.version), formatStoredValue(version.kv.value)] : ['', '(deleted)'];
-    const when = origin === null ? '' : new Date(origin.time).toISOString();
-    return [String(revision), number, value, when, String(origin?.index ?? ''), String(origin?.session ?? '')];
+    const writer = [String(origin?.session ?? ''), writerNameOf(names, origin) ?? ''];
+    return [String(revision), number, value, formatTime(origin), String(origin?.index ?? ''), ...writer];
   });
-  return { columns: ['REV', 'VERSION', 'VALUE', 'TIME', 'INDEX', 'SESSION'], rows };
-}
-
-function writerOf(session: number | null): string {
-  return session === null ? '' : `  session ${session}`;
+  return { columns: ['REV', 'VERSION', 'VALUE', 'TIME', 'INDEX', 'SESSION', 'WRITER'], rows };
 }
 
 function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {

@@ -2,7 +2,7 @@
 
 import { RpcError } from '../../../base/errors.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
-import type { KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
+import type { KeyVersionWithOptionalOrigin, KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
 import type { Watch } from '../../../client/watch/watch.ts';
 import type { ClusterDriver, Replay } from '../../cluster/driver.ts';
 
@@ -113,19 +113,21 @@ async function* untilRevision(watch: Watch, last: number): AsyncGenerator<PutOrD
   }
 }
 
-/** The times of the newest revisions among `changes`, in ISO format. Events have none, and etcd records none. */
-export async function readTimes(
+type Origin = KeyVersionWithOptionalOrigin['origin'];
+
+/** The times and sessions of the newest revisions among `changes`. Events have none, and etcd records none. */
+export async function readOrigins(
   { kv, dialect }: ClusterDriver,
   changes: readonly PutOrDeleteEvent[],
   options: ReadOptions,
-): Promise<ReadonlyMap<number, string>> {
+): Promise<ReadonlyMap<number, Origin>> {
   if (dialect?.keepsWholeHistory) return new Map();
   const keys = [...new Map(changes.map(({ revision, key }) => [revision, key]))].slice(0, MAX_TIMED_REVISIONS);
   const pages = await Promise.all(keys.map(([revision, key]) => kv.history(key, { before: revision + 1, limit: 1 }, options)));
   const versions = pages.flatMap((page) => page.versions);
-  return new Map(
-    versions.flatMap(({ revision, origin }) => (origin === null ? [] : [[revision, new Date(origin.time).toISOString()]])),
-  );
+  return new Map(versions.map(({ revision, origin }) => [revision, origin]));
 }
+
+export const formatTime = (origin: Origin | undefined): string => (origin == null ? '' : new Date(origin.time).toISOString());
 
 export const formatChangedValue = ({ kv }: PutOrDeleteEvent): string => (kv === null ? '(deleted)' : formatStoredValue(kv.value));

@@ -14,7 +14,7 @@ import { isCompacted, type KeySelection, rangeOf } from './change/selection.ts';
 import { listSome } from './change/wording.ts';
 import { describeFolder, findFolder, listPossibleFolders } from './folder.ts';
 import { shorten } from './key-preview.ts';
-import { INCOMPLETE_LIST, readRecentChanges, readTimes } from './recent-changes.ts';
+import { formatTime, INCOMPLETE_LIST, readOrigins, readRecentChanges } from './recent-changes.ts';
 
 const LISTED_REVISIONS = 10;
 const READ_CHANGES = 1_000;
@@ -80,10 +80,10 @@ async function refusalOf(
     const next = `to see the changes of all keys: ${formatCommand(context, 'history', [], { prefix: '' })}`;
     return new UsageError(message, { details: ['The recent history has no change to these keys.'], next });
   }
-  const times = await readTimes(context.driver, listed.flat(), options);
+  const origins = await readOrigins(context.driver, listed.flat(), options);
   const rows = listed.map((changes) => {
     const revision = changes[0]?.revision ?? 0;
-    return `  ${[`rev ${revision}`, times.get(revision) ?? [], describeRevision(changes)].flat().join('  ')}`;
+    return `  ${[`rev ${revision}`, formatTime(origins.get(revision)) || [], describeRevision(changes)].flat().join('  ')}`;
   });
   const details = [
     'Recent changes, newest first:',
@@ -129,6 +129,7 @@ async function countKeysAt(
   selection: KeySelection | undefined,
   revision: number,
 ): Promise<number | null> {
+  if (revision === 0) return 0;
   try {
     return (await context.driver.kv.range({ ...(selection && rangeOf(selection)), countOnly: true }, { ...options, revision }))
       .count;

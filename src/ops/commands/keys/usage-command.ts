@@ -9,6 +9,7 @@ import type { KeyStorageUsageByPrefix } from '../../cluster/driver.ts';
 import { alignNames } from '../align-names.ts';
 import { defineCommand } from '../command.ts';
 import { noteReadablePart } from './readable-part.ts';
+import { formatWriter } from './writer-names.ts';
 
 export const PREFIX_USAGE_COMMAND = defineCommand({
   name: 'usage',
@@ -53,6 +54,5 @@ async function formatUsage(
 }
 
 function writerName({ name, session }: KeyStorageUsageByPrefix['rows'][number]['writers'][number]): string {
-  if (session === null) return name ?? 'no session';
-  return name === null ? `session ${session}` : `${name} (session ${session})`;
+  return session === null ? (name ?? 'no session') : formatWriter(session, name);
 }
