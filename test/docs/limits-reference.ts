@@ -34,6 +34,7 @@ import { MAX_COMMAND_BYTES } from '../../src/ops/terminal/standard-input.ts';
 import { MAX_RECORD_LENGTH } from '../../src/ops/transfer/formats/items.ts';
 import { MAX_CELL_LENGTH } from '../../src/ops/transfer/formats/spreadsheet.ts';
 import { MAX_CELLS } from '../../src/ops/transfer/formats/table.ts';
+import { RECORD_OVERHEAD_BYTES } from '../../src/ops/transfer/prune-records.ts';
 import {
   MAX_CLIENT_NAME_LENGTH,
   MAX_FAULT_DELAY_MS,
@@ -198,6 +199,7 @@ The limits on keys, writes and leases apply here too. These differ:
 | duration, except for a TTL | ${time(LONGEST_MS)} |
 | what a shell remembers | ${count(MAX_HISTORY_LINES)} lines, and ${MAX_ENTRIES} changes for \`revert\` |
 | [plan](key-changes.md#plans) of a change | ${size(MAX_PLAN_BYTES)}, with ${size(KEY_OVERHEAD_BYTES)} extra for each key |
+| records of [\`import --prune\`](import-export.md#pruning) | ${size(MAX_PLAN_BYTES)}, with ${size(RECORD_OVERHEAD_BYTES)} extra for each record |
 | imported record | ${count(MAX_RECORD_LENGTH)} characters and ${count(MAX_CELLS)} cells |
 | cell of a spreadsheet | ${count(MAX_CELL_LENGTH)} characters |
 | \`usage\` | ${MAX_PREFIXES} prefixes |

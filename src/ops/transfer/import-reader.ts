@@ -54,7 +54,7 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
     throw new UsageError('--key-column and --value-column need a header', { next: 'remove --header-rows 0' });
   }
   const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
-  return { format, encoding, separator, raw, prefix: flags.prefix ?? '', columns, headerRows, skipBad };
+  return { format, encoding, separator, raw, prefix: flags.fullKeys ? '' : (flags.prefix ?? ''), columns, headerRows, skipBad };
 }
 
 function encodingName(label: string): string {

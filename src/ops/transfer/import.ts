@@ -14,6 +14,7 @@ import { type ImportResumeState, loadImportResumeState } from './import-resume.t
 import { type ImportByteSource, openImportSource, statImportFile } from './import-source.ts';
 import { printImportSummary } from './import-summary.ts';
 import { Importer } from './importer.ts';
+import { checkPruneFlags, prune } from './prune.ts';
 import { Tally } from './tally.ts';
 
 const CHECKPOINT_MS = 1_000;
@@ -24,6 +25,7 @@ const STALL_NOTICE = `The cluster has acknowledged no write for ${STALL_SECONDS}
 export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
   const { io, globals, flags } = invocation;
   const { inFlight, transactions, deadline: deadlineMs } = flags;
+  checkPruneFlags(flags);
   const wanted = { ...readOptions(flags), flagWords: invocation.flagWords };
   const path = invocation.args[0] ?? '-';
   const interrupt = installInterruptHandler();
@@ -35,6 +37,7 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     const reader = await openReader(path, source, wanted);
     driver = await io.open(globals, { watch: false });
     warnIfStopped(invocation, driver);
+    if (flags.prune) return await prune(invocation, driver, reader, interrupt.signal);
     const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
     const checkpoint = checkpointOf(invocation, source, driver);
     const resume = await loadImportResumeState(driver.kv, flags.restart ? null : checkpoint, reader);

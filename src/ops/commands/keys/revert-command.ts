@@ -38,7 +38,7 @@ import { describeVersion } from './key-preview.ts';
 import { checkNames, missingRevisionError, unknownKeyError } from './revert-refusals.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 
-const TO = flag.integer('the revision to return to; for one key, the default is the one before its last change', 1);
+const TO = flag.integer('the revision to return to; for one key, the default is the one before its last change');
 
 /** People try a time, such as `2m`. */
 function parseRevision(text: string, label: string, previous: number | null): number | null {
@@ -111,6 +111,9 @@ function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly Ke
     });
   if (until !== null && (to === null || until <= to))
     throw new UsageError('--until needs --to with an earlier revision', { next: 'write --to EARLIER --until LATER' });
+  // In etcdctl, revision 0 means the newest.
+  if (to === 0 && until === null)
+    throw new UsageError('--to 0 needs --until, because it deletes keys', { next: 'to take back revision 1, add --until 1' });
   return all ? [{ name: '', isPrefix: true }] : scope;
 }
 

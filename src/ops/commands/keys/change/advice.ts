@@ -42,21 +42,25 @@ export async function warnOfLoss(
   return [problem, `To keep a copy, first run: ${formatCommand(context, 'export', ['keys.ndjson'], { prefix: prefix || null })}`];
 }
 
-/** Tells a person how to take the change back, after checking that this works. `scope` contains all keys that it wrote. */
-export async function adviseRevert(
+/** The flags of the revert that takes back what a run has written, or why the history does not allow one. */
+export type RevertCheck =
+  | { readonly problem: string }
+  | { readonly to: number; readonly until: number; readonly hasOnlyOwnWrites: boolean };
+
+/** `scope` contains all keys that the run wrote, which must be at least one. */
+export async function checkRevert(
   context: CommandContext,
   outcome: Outcome,
   scope: readonly KeySelection[],
   options: CallOptions,
-): Promise<readonly string[]> {
+): Promise<RevertCheck> {
   const applied = outcome.applied.filter(({ keyCount }) => keyCount > 0);
-  if (!context.isInteractive || outcome.isInHistory === null) return [];
-  if (!outcome.isInHistory) return [NOT_IN_HISTORY];
+  if (outcome.isInHistory === false) return { problem: NOT_IN_HISTORY };
   const problem = await findRevertProblem(
     context.driver,
     applied.flatMap(({ batch }) => batch),
   );
-  if (problem !== null) return [problem];
+  if (problem !== null) return { problem };
   const [to, until] = [(applied[0]?.revision ?? 0) - 1, lastRevisionOf(outcome)];
   const hasOnlyOwnWrites = async (): Promise<boolean> => {
     const changed = await listChangedKeys(context.driver.kv, scope, [to, until], inquiryOptions(options));
@@ -64,8 +68,21 @@ export async function adviseRevert(
     const count = own.size || sumOf(applied, ({ keyCount }) => keyCount);
     return changed.size === count && [...changed].every(([key, revision]) => revision === (own.size === 0 ? 0 : own.get(key)));
   };
-  if (until - to === applied.length || (await hasOnlyOwnWrites().catch(() => false)))
-    return [`To take it back: ${formatRevert(context, scope, { to, until })}`];
+  return { to, until, hasOnlyOwnWrites: until - to === applied.length || (await hasOnlyOwnWrites().catch(() => false)) };
+}
+
+/** Tells a person how to take the change back, after checking that this works. `scope` contains all keys that it wrote. */
+export async function adviseRevert(
+  context: CommandContext,
+  outcome: Outcome,
+  scope: readonly KeySelection[],
+  options: CallOptions,
+): Promise<readonly string[]> {
+  if (!context.isInteractive || outcome.isInHistory === null) return [];
+  const check = await checkRevert(context, outcome, scope, options);
+  if ('problem' in check) return [check.problem];
+  const { to, until } = check;
+  if (check.hasOnlyOwnWrites) return [`To take it back: ${formatRevert(context, scope, { to, until })}`];
   if (context.journal !== undefined) return ['To take it back: revert'];
   const dryRun = formatRevert(context, scope, { to, until, 'dry-run': true });
   return [`A revert would include what other clients wrote meanwhile. To see it: ${dryRun}`];

@@ -16,7 +16,7 @@ import { findKeyProblem } from '../../../../store/kv/key-order.ts';
 import type { ClusterDriver } from '../../../cluster/driver.ts';
 import { type KeySelection, readKeys, visitSelection } from './selection.ts';
 
-export type Verb = 'delete' | 'copy' | 'rename' | 'revert';
+export type Verb = 'delete' | 'copy' | 'rename' | 'revert' | 'prune';
 
 /** A write that a revert can take back. */
 export interface PastWrite {
@@ -42,7 +42,7 @@ export type Step = { readonly delete: string } | { readonly put: string; readonl
 /** What happens to one key, or to one range. Its steps are never split between transactions. */
 export interface PlannedChange {
   readonly key: string;
-  /** The new name, for a copy or a rename. */
+  /** The new name, for a copy or a rename. For a prune, the key that is written. */
   readonly target?: string;
   /** Whether `target` exists and would be replaced. */
   readonly overwrites?: boolean;
@@ -90,14 +90,12 @@ const RANGE_BATCH_KEYS = LIMITS.changesPerRevision / 2;
 type Pair = Pick<KeyValue, 'key' | 'value'>;
 
 /** Returns a function that adds a key to the size of a plan. It throws a UsageError once the plan is too large. */
-export function createPlanBudget(): (kv: Pair) => void {
+export function createPlanBudget(next = 'select fewer, or use export, import and del --prefix'): (kv: Pair) => void {
   let bytes = 0;
   return ({ key, value }) => {
     bytes += key.length + value.length + KEY_OVERHEAD_BYTES;
     if (bytes > MAX_PLAN_BYTES)
-      throw new UsageError(`these keys need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory`, {
-        next: 'select fewer, or use export, import and del --prefix',
-      });
+      throw new UsageError(`these keys need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory`, { next });
   };
 }
 
@@ -119,7 +117,7 @@ export const putStep = (key: string, { value, lease }: KeyValue, dropsLease: boo
 export const isResultOf = (step: Step, kv: KeyValue | undefined): boolean =>
   'put' in step ? kv?.value === step.value && kv.lease === step.lease : kv === undefined;
 
-function deletionOf(kv: KeyValue, { seenRevision = kv.modRevision }: KeySelection): PlannedChange {
+export function deletionOf(kv: KeyValue, { seenRevision = kv.modRevision }: KeySelection): PlannedChange {
   const { key, modRevision, lease } = kv;
   return {
     key,

@@ -106,8 +106,8 @@ export async function planAgain(
   options: CallOptions,
 ): Promise<Plan> {
   const { scope: selections, to, until } = revert;
-  if (to > 0) return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
-  // Revision 0 cannot be read. Only the revert of a key that revision 1 has created goes back there.
+  if (to > 0 || until !== null) return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
+  // Without `until`, only the revert of a key that revision 1 has created goes back to revision 0.
   const writes = selections.map(({ name }) => ({ key: name, revision: 1, expected: 1, before: null }));
   return planWrites(kv, writes, dropsLeases, options);
 }

@@ -93,7 +93,9 @@ export async function listChangedKeys(
   for (const selection of selections) {
     const range = { ...rangeOf(selection), keysOnly: true };
     let start = selection.name;
-    for await (const { kvs, more } of readRangePages(kv, range, { ...options, revision: earlier })) {
+    // A store is empty at revision 0, which cannot be read.
+    const pages = earlier === 0 ? [{ kvs: [], more: false }] : readRangePages(kv, range, { ...options, revision: earlier });
+    for await (const { kvs, more } of pages) {
       const missing = new Set(kvs.map(({ key }) => key));
       const end = smallestKeyAfter(kvs.at(-1)?.key ?? '');
       for await (const page of readRangePages(kv, { ...range, start, ...(more && { end }) }, { ...options, revision: later })) {

@@ -6,7 +6,7 @@ import { countDone, type Outcome, type Run, revertsOf } from './executor.ts';
 import type { Journal, JournalEntry } from './journal.ts';
 import { type Batch, countKeys, type KeptKey, type PastWrite, type Plan } from './plan.ts';
 
-const PAST_VERBS = { delete: 'Deleted', copy: 'Copied', rename: 'Renamed', revert: 'Reverted' } as const;
+const PAST_VERBS = { delete: 'Deleted', copy: 'Copied', rename: 'Renamed', revert: 'Reverted', prune: 'Changed' } as const;
 const NAMED_ITEMS = 3;
 
 export type RevertEffect = 'restore' | 'replace' | 'delete';

@@ -1,0 +1,215 @@
+/** `import --prune`: makes the keys of a prefix equal to a file. It plans the change as `copy` does, and needs no checkpoint. */
+
+import { escapeForTerminal } from '../../base/safe.ts';
+import { quoteWordIfNeeded } from '../../base/text/quote.ts';
+import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
+import { UsageError } from '../../base/usage-error.ts';
+import type { CallOptions } from '../../client/kv-client.ts';
+import type { ClusterDriver } from '../cluster/driver.ts';
+import { describeReadablePart } from '../cluster/readable-prefixes.ts';
+import type { CommandContext } from '../commands/command.ts';
+import { checkRevert, EXIT_CODES, formatRevert, warnOfLoss } from '../commands/keys/change/advice.ts';
+import { advance, conclude, countDone, isOver, type Outcome, type Run, startRun } from '../commands/keys/change/executor.ts';
+import { type Batch, countKeys, type PlannedChange } from '../commands/keys/change/plan.ts';
+import { type PrunePlan, planPrune } from '../commands/keys/change/prune-plan.ts';
+import { describeNewKeys, describeProgress } from '../commands/keys/change/wording.ts';
+import { requireTransactionalStore } from '../commands/keys/transactional-store.ts';
+import type { CliCommandInvocation } from '../terminal/io.ts';
+import { printLinesOrJson } from '../terminal/print.ts';
+import { ProgressBar } from '../terminal/progress-bar.ts';
+import { repeatLine } from '../terminal/repeat-line.ts';
+import { excerpt } from './formats/items.ts';
+import type { ImportReader } from './import-reader.ts';
+import { readPruneRecords } from './prune-records.ts';
+
+/** Deletions are listed without a limit. */
+const MAX_LISTED_PUTS = 20;
+
+type Invocation = CliCommandInvocation<'import'>;
+
+/** The part of the output that differs between a dry run and a real one. */
+interface Report {
+  readonly run: Run;
+  /** The changes to list. */
+  readonly changes: Batch;
+  readonly lines: readonly string[];
+  readonly json: object;
+  /** Why the prefix is not equal to the file, for standard error. */
+  readonly failure: { readonly exit: number; readonly text: string } | null;
+}
+
+export function checkPruneFlags({ prune, fullKeys, prefix }: Invocation['flags']): void {
+  if (fullKeys && !prune)
+    throw new UsageError('--full-keys needs --prune', { next: 'to import keys as they are, leave out --prefix' });
+  // A script with an empty variable would delete every other key of the store.
+  if (prune && !prefix)
+    throw new UsageError('--prune needs a --prefix that is not empty', {
+      next: 'name the keys that the file describes, such as --prefix app/',
+    });
+}
+
+export async function prune(
+  invocation: Invocation,
+  driver: ClusterDriver,
+  reader: ImportReader,
+  signal: AbortSignal,
+): Promise<number> {
+  const { io, globals, flags } = invocation;
+  const prefix = flags.prefix ?? '';
+  const context: CommandContext = {
+    driver,
+    signal,
+    marked: [],
+    cursor: null,
+    surface: 'argv',
+    clusterFlags: globals.clusterFlags,
+  };
+  const options = { deadlineMs: flags.deadline, signal };
+  const limited = describeReadablePart(driver.status().limitedToken, prefix);
+  if (limited !== null)
+    throw new UsageError(`--prune needs all keys of the prefix, but ${limited}`, {
+      next: 'use a longer prefix, or another token',
+    });
+  const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
+  const plan = await planPrune(requireTransactionalStore(context), prefix, records, options);
+  refuseNeighbours(invocation, prefix, plan, records);
+  const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
+  const refusal =
+    loss.length === 0 || globals.yes
+      ? null
+      : new UsageError('the history cannot hold this change, so it needs --yes', {
+          details: loss,
+          next: `to make it anyway: ${repeatLine('import', invocation, { 'dry-run': null, yes: true })}`,
+        });
+  if (refusal !== null && !flags.dryRun) throw refusal;
+  const report = flags.dryRun ? preview(plan, loss, refusal) : await apply(invocation, context, plan, options);
+  const { run } = report;
+  const keys = { new: [], changed: [], deleted: [], ...Object.groupBy(report.changes, effectOf) };
+  const counts = { new: keys.new.length, changed: keys.changed.length, deleted: keys.deleted.length, unchanged: plan.unchanged };
+  const figures = Object.entries(counts).map(([name, count]) => `${formatWithCommas(count)} ${name}`);
+  const blocked = plan.leased.filter(({ hasRecord }) => hasRecord).length;
+  const failure =
+    report.failure ??
+    (blocked === 0
+      ? null
+      : {
+          exit: EXIT_CODES.conflict,
+          text: `--prune overwrites no key with a lease, so it leaves out ${formatCountWithNoun(blocked, 'record')}`,
+        });
+  const lines = [
+    `read as ${reader.format} (${reader.encoding})${flags.dryRun ? '; a dry run writes nothing' : ''}`,
+    ...listChanges(report.changes, plan),
+    `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
+    ...tally.lines(),
+    ...report.lines,
+  ];
+  await printLinesOrJson(io, globals, lines, {
+    format: reader.format,
+    complete: failure === null,
+    records: tally.read,
+    ...counts,
+    deletedKeys: keys.deleted.map(({ key }) => key),
+    leasedKeys: plan.leased.map(({ key }) => key),
+    transactions: run.applied.length + run.pending.length,
+    ...tally.json(),
+    ...report.json,
+  });
+  if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
+  return failure?.exit ?? 0;
+}
+
+function effectOf({ overwrites }: PlannedChange): 'new' | 'changed' | 'deleted' {
+  if (overwrites === undefined) return 'deleted';
+  return overwrites ? 'changed' : 'new';
+}
+
+function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
+  const row = (change: PlannedChange): string => `  ${effectOf(change).padEnd(7)}  ${quoteWordIfNeeded(change.key)}`;
+  const puts = changes.filter((change) => effectOf(change) !== 'deleted');
+  const more = puts.length - MAX_LISTED_PUTS;
+  return [
+    ...puts.slice(0, MAX_LISTED_PUTS).map(row),
+    ...(more > 0 ? [`  and ${formatWithCommas(more)} more new or changed`] : []),
+    ...changes.slice(puts.length).map(row),
+    ...leased.map(({ key }) => `  kept     ${quoteWordIfNeeded(key)}, because it has a lease`),
+  ];
+}
+
+/** A prefix that ends within a word also matches other words. It may delete only within the one folder that has all records. */
+function refuseNeighbours(
+  invocation: Invocation,
+  prefix: string,
+  { changes }: PrunePlan,
+  records: ReadonlyMap<string, string>,
+): void {
+  const deleted = changes.filter((change) => effectOf(change) === 'deleted').map(({ key }) => key);
+  if (/[/:]$/.test(prefix) || deleted.length === 0) return;
+  const keys = [...records.keys(), ...deleted];
+  const folder = [`${prefix}/`, `${prefix}:`].find((each) => keys.some((key) => key.startsWith(each)));
+  const isSafe = folder === undefined ? /[^\p{L}\p{N}]$/u.test(prefix) : keys.every((key) => key.startsWith(folder));
+  if (isSafe) return;
+  const meant = folder ?? `${prefix}/`;
+  const example = deleted.find((key) => !key.startsWith(meant)) ?? deleted[0] ?? '';
+  const line = repeatLine('import', invocation, { prefix: meant, 'dry-run': true });
+  throw new UsageError(`the prefix ${excerpt(prefix)} is not a folder, and --prune would delete ${excerpt(example)}`, {
+    next: `to see what it would do with the folder ${excerpt(meant)}: ${line}`,
+  });
+}
+
+function preview(plan: PrunePlan, loss: readonly string[], refusal: UsageError | null): Report {
+  return {
+    run: startRun(plan),
+    changes: plan.changes,
+    lines: loss,
+    json: { dryRun: true, revertible: loss.length === 0 },
+    failure: refusal && { exit: 2, text: `${refusal.message}; ${refusal.next}` },
+  };
+}
+
+async function apply(invocation: Invocation, context: CommandContext, plan: PrunePlan, options: CallOptions): Promise<Report> {
+  const { kv } = context.driver;
+  const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
+  let run = startRun(plan);
+  while (!isOver(run)) {
+    run = await advance(kv, run, options);
+    const done = countDone(run);
+    progress.update({ done, total: plan.changes.length, count: done, noun: 'keys' });
+  }
+  progress.end();
+  const outcome = await conclude(kv, run, options);
+  const { applied, pending, stop, newKeys } = outcome;
+  const { revert, warning } = await findRevert(context, outcome, options);
+  return {
+    run,
+    changes: applied.flatMap(({ batch }) => batch),
+    lines: [
+      ...describeNewKeys(outcome),
+      ...(warning === undefined ? [] : [warning]),
+      ...(revert === null ? [] : [`To take it back: ${revert}`]),
+    ],
+    json: {
+      revision: applied.at(-1)?.revision ?? null,
+      revert,
+      ...(warning !== undefined && { warning }),
+      ...(newKeys.length > 0 && { newKeys }),
+      ...(stop !== null && { problem: stop.problem, unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0 }),
+    },
+    failure: stop && { exit: EXIT_CODES[stop.type], text: `${describeProgress(outcome)} To finish, run the same command again.` },
+  };
+}
+
+/** `revert` is null if nothing is known to be written, or if the history cannot take it back. */
+async function findRevert(
+  context: CommandContext,
+  outcome: Outcome,
+  options: CallOptions,
+): Promise<{ readonly revert: string | null; readonly warning?: string }> {
+  if (outcome.applied.length === 0) return { revert: null };
+  const scope = outcome.plan.selections ?? [];
+  const check = await checkRevert(context, outcome, scope, options);
+  if ('problem' in check) return { revert: null, warning: check.problem };
+  const revert = formatRevert(context, scope, { to: check.to, until: check.until });
+  if (outcome.stop?.type === 'unknown') return { revert, warning: 'The revert leaves out the keys whose outcome is unknown.' };
+  if (check.hasOnlyOwnWrites) return { revert };
+  return { revert, warning: 'The revert may include what other clients wrote meanwhile, so check it with --dry-run first.' };
+}

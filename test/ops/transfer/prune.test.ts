@@ -1,0 +1,140 @@
+import { describe, expect, it } from 'vitest';
+import type { KvClient } from '../../../src/client/kv-client.ts';
+import { cli, type Run } from '../../cli/fake-io.ts';
+import { driverWithHistory } from '../../support/driver-with-history.ts';
+import { connect, type Network } from '../../support/one-node-client.ts';
+import { fakeCluster } from '../commands/fake-cluster.ts';
+
+interface Store {
+  readonly kv: KvClient;
+  run(line: string, input?: string): Promise<Run>;
+  prune(input: string, flags?: string): Promise<Run>;
+  contents(): Promise<string>;
+}
+
+async function storeWith(
+  keys: Readonly<Record<string, string>>,
+  { network = ((serve) => serve()) as Network, history = 50_000 } = {},
+): Promise<Store> {
+  const { kv } = connect(network);
+  for (const [key, value] of Object.entries(keys)) await kv.put(key, value);
+  const cluster = { ...fakeCluster(), kv, status: driverWithHistory(kv, history).status };
+  const run: Store['run'] = (line, input = '') =>
+    cli(
+      line
+        .replace(/^raftkv-tui /, '')
+        .trim()
+        .split(' '),
+      { cluster, input },
+    );
+  return {
+    kv,
+    run,
+    prune: (input, flags = '') => run(`import - --prefix app/ --prune ${flags}`, input),
+    contents: async () => (await kv.range({})).kvs.map(({ key, value }) => `${key}=${value}`).join(' '),
+  };
+}
+
+const OLD = { 'app/A': '1', 'app/B': '2', 'app/C': '3', apple: 'x' };
+const UNCHANGED = 'app/A=1 app/B=2 app/C=3 apple=x';
+const manyRecords = (count: number): string => Array.from({ length: count }, (_, i) => `K${1_000 + i}=v\n`).join('');
+
+it('writes only what differs, in one revision, and prints the line that takes it back', async () => {
+  const { kv, run, prune, contents } = await storeWith(OLD);
+  const list = '  changed  app/B\n  new      app/D\n  deleted  app/C\n3 records: 1 new, 1 changed, 1 deleted, 1 unchanged\n';
+  expect(await prune('A=1\nB=20\nD=4\n', '--dry-run')).toMatchObject({ exit: 0, out: expect.stringContaining(list) });
+  expect(await contents()).toBe(UNCHANGED);
+  const { exit, out } = await prune('A=1\nB=20\nD=4\n');
+  expect([exit, out]).toEqual([0, expect.stringContaining(list)]);
+  expect(await contents()).toBe('app/A=1 app/B=20 app/D=4 apple=x');
+  expect(await kv.get('app/A')).toMatchObject({ revision: 5, kv: { modRevision: 1 } });
+  expect(JSON.parse((await prune('A=1\nB=20\nD=4\n', '--json')).out)).toMatchObject({
+    unchanged: 3,
+    revision: null,
+    revert: null,
+  });
+  expect((await run(/To take it back: (.*)/.exec(out)?.[1] ?? '')).exit).toBe(0);
+  expect(await contents()).toBe(UNCHANGED);
+});
+
+it('can take back the first revision of a store, but only with --until', async () => {
+  const { run, prune, contents } = await storeWith({});
+  const { revert } = JSON.parse((await prune('A=1\nB=2\n', '--json')).out);
+  expect((await run('revert --prefix app/ --to 0')).exit).toBe(2);
+  await run('put app/later x');
+  expect((await run(revert)).exit).toBe(0);
+  expect(await contents()).toBe('app/later=x');
+});
+
+it.each([
+  ['--prefix app/ --format env', '# nothing\n', 1, 'no records'],
+  ['--prefix app/ --skip-bad', '{"key":"A","value":"9"}\nbroken\n', 1, 'line 2'],
+  ['--prefix app/ --format json', '{"A": "9", "B"', 1, 'nothing was written'],
+  ['--quiet', 'A=9\n', 2, 'needs a --prefix'],
+  ['--prefix=', 'A=9\n', 2, 'needs a --prefix'],
+  ['--prefix app', 'A=9\n', 2, 'would delete "apple"'],
+  ['--prefix app --full-keys', 'app/A\t9\n', 2, 'would delete "apple"'],
+  ['--prefix appl', 'A=9\n', 2, 'would delete "apple"'],
+  ['--prefix app/ --full-keys', 'app/A\t9\napple\ty\n', 2, 'does not begin with'],
+  ['--prefix app/', 'A\t9\napp/B\t9\n', 2, 'already begins with the prefix'],
+])('writes nothing for %s with %j', async (flags, input, exit, text) => {
+  const { run, contents } = await storeWith(OLD);
+  expect(await run(`import - --prune ${flags}`, input)).toMatchObject({ exit, err: expect.stringContaining(text) });
+  expect(await contents()).toBe(UNCHANGED);
+});
+
+it('accepts a prefix that ends with another separator', async () => {
+  const { run, contents } = await storeWith({ FLAG_A: '1', FLAGS: '2' });
+  expect((await run('import - --prune --prefix FLAG_', 'B=1\n')).exit).toBe(0);
+  expect(await contents()).toBe('FLAGS=2 FLAG_B=1');
+});
+
+it('names the line that imports an edited export', async () => {
+  const { run, prune, contents } = await storeWith(OLD);
+  const edited = (await run('export - --prefix app/')).out.replace('"2"', '"20"').replace(/.*app\/C.*\n/, '');
+  const advised = /write: (.*)/.exec((await prune(edited)).err)?.[1] ?? '';
+  expect((await run(advised, edited)).exit).toBe(0);
+  expect(await contents()).toBe('app/A=1 app/B=20 apple=x');
+});
+
+it('leaves keys with a lease, and fails if the file wants another value for one', async () => {
+  const { kv, prune, contents } = await storeWith({});
+  await kv.put('app/lock', 'held', { lease: await kv.grantLease(60_000) });
+  const kept = expect.stringContaining('app/lock, because it has a lease');
+  expect(await prune('A=1\n')).toMatchObject({ exit: 0, out: kept });
+  expect(await prune('A=2\nlock=free\n')).toMatchObject({ exit: 3, out: kept });
+  expect(await contents()).toBe('app/A=2 app/lock=held');
+});
+
+it('needs --yes if the history cannot hold the change', async () => {
+  const { prune, contents } = await storeWith(OLD, { history: 2 });
+  expect(await prune('D=4\n')).toMatchObject({ exit: 2, err: expect.stringContaining('--prune --yes') });
+  expect(await prune('D=4\n', '--dry-run')).toMatchObject({ exit: 2, out: expect.stringContaining('cannot be undone') });
+  expect(await contents()).toBe(UNCHANGED);
+  expect(JSON.parse((await prune('D=4\n', '--yes --json')).out)).toMatchObject({ complete: true, deleted: 3, revert: null });
+});
+
+describe('a change of several transactions', () => {
+  it('stops at a key that another client has changed, deletes last, and finishes when it is repeated', async () => {
+    let transactions = 0;
+    const network: Network = async (serve, params) => {
+      if ('success' in params && ++transactions === 2) await store.kv.put('app/K1200', 'other', { ordered: false } as object);
+      return serve();
+    };
+    const store: Store = await storeWith(OLD, { network });
+    const first = await store.prune(manyRecords(300), '--json');
+    expect(first).toMatchObject({ exit: 3, err: expect.stringContaining('"app/K1200" was changed meanwhile') });
+    expect(JSON.parse(first.out)).toMatchObject({
+      complete: false,
+      new: 128,
+      deleted: 0,
+      revert: expect.stringContaining('--to 4 --until 5'),
+    });
+    expect(JSON.parse((await store.prune(manyRecords(300), '--json')).out)).toMatchObject({
+      complete: true,
+      unchanged: 128,
+      deletedKeys: ['app/A', 'app/B', 'app/C'],
+    });
+    expect((await store.kv.range({ prefix: 'app/' })).count).toBe(300);
+  });
+});
