@@ -11,3 +11,9 @@ const onChange = (changes) => {
 };
 const mirror = await client.mirror('config', { onChange });
 apply(mirror.get('config'));
+
+// After a restore, the mirror ends and keeps its old value. This program then fails, so that its supervisor starts it again.
+mirror.signal.addEventListener('abort', () => {
+  process.exitCode = 1;
+  client.close();
+});

@@ -11,11 +11,13 @@ await client.put(prefix + name, 'ready', { lease });
 
 const stop = new AbortController();
 process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
-const signal = AbortSignal.any([stop.signal, lease.signal]);
 
 const print = (instances) => console.log([...instances].map(({ key }) => key.slice(prefix.length)).join(' '));
-print(await client.mirror(prefix, { onChange: (_changes, instances) => print(instances) }));
+const mirror = await client.mirror(prefix, { onChange: (_changes, instances) => print(instances) });
+print(mirror);
 
+const signal = AbortSignal.any([stop.signal, lease.signal, mirror.signal]);
 if (!signal.aborted) await once(signal, 'abort');
 lease.signal.throwIfAborted();
+mirror.signal.throwIfAborted(); // A restore ends the mirror.
 await client.end(); // This revokes the lease, so the key disappears at once.

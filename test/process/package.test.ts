@@ -120,7 +120,7 @@ describe('the examples, copied out of the installed package', () => {
 
   it('are shorter than 40 lines', async () => {
     const examples = packed.filter((path) => /^examples\/.*\.mjs$/.test(path));
-    expect(examples).toHaveLength(11);
+    expect(examples).toHaveLength(12);
     for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
   });
 
@@ -145,6 +145,16 @@ describe('the examples, copied out of the installed package', () => {
     expect(await watcher.line()).toBe('(none)');
     expect(await runCommand(['put', 'config', 'blue'], env())).toMatchObject({ exit: 0 });
     expect(await watcher.line()).toBe('blue');
+  });
+
+  it('continue a schedule in another program', async () => {
+    const first = start('scheduled-job.mjs', '1');
+    const firstRun = await first.line();
+    const second = start('scheduled-job.mjs', '1');
+    expect(await first.line()).not.toBe(firstRun);
+    expect(await first.stop()).toEqual([0, null]);
+    expect(Date.parse(String(await second.line()))).toBeGreaterThan(Date.parse(String(firstRun)));
+    expect(await second.stop()).toEqual([0, null]);
   });
 
   it.runIf(RUNS_FULL_SEARCHES)('pass the failover test', async () => {

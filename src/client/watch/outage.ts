@@ -13,7 +13,7 @@ export function warnOfOutage(client: Pick<KvClient, 'runtime'>, options: WatchOp
   if (options.onTrouble !== undefined || options.maxOutageMs !== undefined || !isWarningDue(client, outageMs)) return;
   client.runtime.warn(`raftkv-tui: no node has served a watch for ${Math.round(outageMs / 1_000)} s: ${cause.message}`, {
     code: 'RAFTKV_WATCH_OUTAGE',
-    detail: 'The watch keeps retrying. Pass onTrouble or maxOutageMs to handle outages.',
+    detail: 'The watch keeps retrying. Pass onTrouble to handle outages.',
   });
 }
 

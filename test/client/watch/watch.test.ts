@@ -429,6 +429,8 @@ describe('a watch that lives long', () => {
       expect(warn).not.toHaveBeenCalled();
       await vi.advanceTimersByTimeAsync(25_000);
       expect(warn).toHaveBeenCalledTimes(count);
+      // A mirror gets the same warning, and refuses that option.
+      expect(JSON.stringify(warn.mock.calls)).not.toContain('maxOutageMs');
       for (const node of world.nodes) node.isDown = false;
       world.put('k', 'new');
       await vi.advanceTimersByTimeAsync(1_000);

@@ -1,0 +1,30 @@
+// Of all programs that run this, one runs a job every few seconds. Stop or pause it, and another one continues the schedule.
+// npx raftkv-tui start 3 --detach && node scheduled-job.mjs 5
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftKvClient } from 'raftkv-tui/client';
+
+const periodMs = 1_000 * Number(process.argv[2] ?? 5);
+const client = await RaftKvClient.local();
+const stop = new AbortController();
+process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
+
+// If the leader fails before it has recorded a run, the next leader repeats it with the same `due`.
+const job = async (due) => console.log(new Date(due).toISOString());
+
+// The leadership ends when this function returns, so it keeps running between two jobs.
+async function schedule({ signal, fence }) {
+  const options = { signal, deadlineMs: Number.POSITIVE_INFINITY }; // The signal ends the wait in an outage.
+  while (!signal.aborted) {
+    const { kv } = await client.get('last-run', options);
+    const due = Math.floor(Date.now() / periodMs) * periodMs;
+    if (kv === null || Date.parse(kv.value) < due) {
+      await job(due);
+      const step = { put: 'last-run', value: new Date(due).toISOString() };
+      await client.transaction({ compare: [fence], success: [step] }, options); // The store refuses a former leader.
+    }
+    await sleep(Math.max(0, due + periodMs - Date.now()), null, { signal });
+  }
+}
+
+await client.election('scheduler').lead(`process ${process.pid}`, schedule, { ttlMs: 5_000, signal: stop.signal });
+await client.end();
