@@ -24,6 +24,8 @@ import { readPruneRecords } from './prune-records.ts';
 
 /** Deletions are listed without a limit. */
 const MAX_LISTED_PUTS = 20;
+/** Longer than a failover. */
+const SLOW_MS = 5_000;
 
 type Invocation = CliCommandInvocation<'import'>;
 
@@ -71,7 +73,7 @@ export async function prune(
       next: 'use a longer prefix, or another token',
     });
   const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
-  const plan = await planPrune(requireTransactionalStore(context), prefix, records, options);
+  const plan = await noticeIfSlow(invocation, planPrune(requireTransactionalStore(context), prefix, records, options));
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
   const refusal =
@@ -116,6 +118,14 @@ export async function prune(
   });
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
+}
+
+function noticeIfSlow<T>({ io, globals }: Invocation, step: Promise<T>, progress?: ProgressBar): Promise<T> {
+  const timer = setTimeout(() => {
+    progress?.end();
+    if (!globals.quiet) io.err.write('The import is waiting for the cluster, and keeps trying until its --deadline.\n');
+  }, SLOW_MS);
+  return step.finally(() => clearTimeout(timer));
 }
 
 function effectOf({ overwrites }: PlannedChange): 'new' | 'changed' | 'deleted' {
@@ -171,7 +181,7 @@ async function apply(invocation: Invocation, context: CommandContext, plan: Prun
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   let run = startRun(plan);
   while (!isOver(run)) {
-    run = await advance(kv, run, options);
+    run = await noticeIfSlow(invocation, advance(kv, run, options), progress);
     const done = countDone(run);
     progress.update({ done, total: plan.changes.length, count: done, noun: 'keys' });
   }

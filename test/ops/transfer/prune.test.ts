@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { KvClient } from '../../../src/client/kv-client.ts';
 import { cli, type Run } from '../../cli/fake-io.ts';
 import { driverWithHistory } from '../../support/driver-with-history.ts';
@@ -137,4 +137,10 @@ describe('a change of several transactions', () => {
     });
     expect((await store.kv.range({ prefix: 'app/' })).count).toBe(300);
   });
+});
+
+it('says that it is waiting while the cluster does not answer', async () => {
+  const network: Network = (serve, params) => ('success' in params ? vi.advanceTimersByTimeAsync(5_000).then(serve) : serve());
+  const { prune } = await storeWith(OLD, { network });
+  expect(await prune('A=1\n')).toMatchObject({ exit: 0, err: expect.stringContaining('waiting for the cluster') });
 });
