@@ -43,7 +43,7 @@ function warn({ err }: CliIo, text: string): void {
 function settingsOf({ engine, nodes, options }: ClusterConfig): Pick<ClusterConfig['options'], FixedSetting> {
   const { heartbeatMs, electionMs, snapshotEntries } = LIMITS;
   const historyChanges = options.etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges;
-  const defaults = engine === 'etcd' ? ETCD_DEFAULTS : { heartbeatMs, electionMs, snapshotEntries, historyChanges };
+  const defaults = engine === undefined ? { heartbeatMs, electionMs, snapshotEntries, historyChanges } : ETCD_DEFAULTS;
   return { ...defaults, ...options, basePort: options.basePort ?? nodes[0]?.port ?? null };
 }
 
