@@ -6,8 +6,8 @@
  */
 
 import { basename, dirname, isAbsolute } from 'node:path';
+import { findOwnCommand } from '../base/package-files.ts';
 import { quoteForScript } from '../base/text/quote.ts';
-import { findOwnCommand } from '../ops/cluster/processes/own-command.ts';
 import { parseChoice } from '../ops/commands/flag.ts';
 import { COMPLETION_SHELLS } from '../ops/commands/programs/setup.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';

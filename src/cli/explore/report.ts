@@ -1,5 +1,5 @@
 /** The text of the command's findings. */
-import { isExecutable } from '../../base/package-files.ts';
+import { findOwnCommand, isExecutable } from '../../base/package-files.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
@@ -7,7 +7,6 @@ import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { listPlaces, type Mark, type PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { FAULT_KINDS, FAULT_MARK, type Fault, formatFaults } from '../../lab/explore/faults.ts';
-import { findOwnCommand } from '../../ops/cluster/processes/own-command.ts';
 import { ANY_WRITE, MAX_REPETITIONS } from './request-injector.ts';
 import type { ProcessOutcome } from './step-process.ts';
 import type { TrialResult, TrialSetting } from './trial.ts';

@@ -23,6 +23,7 @@ import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+import { describeMisleadingBackupName } from '../transfer/misleading-name.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
@@ -66,6 +67,8 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
       ...(made.kept !== null && { kept: made.kept }),
       seconds,
     };
+    const warning = describeMisleadingBackupName(path);
+    if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
     if (made.kept !== null) io.err.write(`${escapeForTerminal(warnOfKept(path, made.kept))}\n`);
     const warnings = [...staleNotes(made), ...describeLogEnd(from, made.logEnd)];
     const notes = snapshots === undefined ? warnings : [snapshots.backupNote];

@@ -77,7 +77,7 @@ function warnOfIgnoredSettings(
   if (ignored.length === 0) return null;
   const describe = (name: FixedSetting): string => {
     const value = own[name];
-    if (typeof value !== 'number') return `no --${FLAG_NAMES[name]}`;
+    if (typeof value !== 'number') return `--${FLAG_NAMES[name]} not set`;
     return `--${FLAG_NAMES[name]} ${name === 'quotaBytes' ? formatByteSize(value) : value}`;
   };
   const flags = `${list(ignored.map((name) => `--${FLAG_NAMES[name]}`))} ${ignored.length === 1 ? 'is' : 'are'} ignored`;
@@ -92,7 +92,7 @@ function warnOfIgnoredSettings(
       cluster: basename(findUnusedClusterDir(dir)),
     },
   );
-  const cause = `because '${file.name}' exists and keeps its settings (${list(ignored.map(describe))})`;
+  const cause = `because '${file.name}' exists and keeps its settings (${ignored.map(describe).join('; ')})`;
   warn(invocation.io, `${flags}, ${cause}. To get what you asked for, start another cluster: ${line}`);
   return `${flags}: '${file.name}' exists. Use another --cluster NAME.`;
 }

@@ -15,6 +15,7 @@ const SHELL: Answer = ['to open the shell', 'sh'];
 /** For words that are not commands. Each pattern is matched against the lower-case word, and the first match counts. */
 export const COMMAND_GUESSES: readonly (readonly [names: RegExp, ...answers: Answer[]])[] = [
   [/^(redis-cli|etcdctl)$/, ['leave out the name of the program, as in', 'get KEY']],
+  [/^blame$/, ['in a terminal, the history of a key names the token of each recent change', 'history $1']],
   // redis-cli
   [/^--scan$/, ['to list the keys that begin with a prefix', 'keys PREFIX']],
   [

@@ -43,7 +43,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
     const warning = describeMisleadingName(invocation, path);
-    const { keys, leased, oversized, revision, kept } = await copy(invocation, {
+    const { keys, leased, firstLeased, oversized, revision, kept } = await copy(invocation, {
       kv: driver.kv,
       format,
       target,
@@ -57,7 +57,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
-    const notes = [...notesOf(leased, oversized), ...(limited === null ? [] : [limited])];
+    const notes = [...notesOf(leased, firstLeased, oversized), ...(limited === null ? [] : [limited])];
     const json = {
       exported: keys,
       file: path,
@@ -115,8 +115,8 @@ async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: Abor
   }
 }
 
-function notesOf(leased: number, oversized: number): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import`;
+function notesOf(leased: number, firstLeased: string | null, oversized: number): readonly string[] {
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')})`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
   return [...(leased === 0 ? [] : [leases]), ...(oversized === 0 ? [] : [sizes])];
 }
@@ -144,6 +144,7 @@ interface ExportJob {
 interface ExportTotals {
   readonly keys: number;
   readonly leased: number;
+  readonly firstLeased: string | null;
   /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
   readonly oversized: number;
   /** The store revision of all exported keys; null with --any-revision, where each page is read at its own revision. */
@@ -186,6 +187,7 @@ async function writePages(
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;
   let leased = 0;
+  let firstLeased: string | null = null;
   let oversized = 0;
   let total: number | null = null;
   let revision: number | null = null;
@@ -199,13 +201,14 @@ async function writePages(
     if (text !== '') await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
     keys += page.kvs.length;
     for (const { lease } of page.kvs) if (lease !== undefined) leased += 1;
+    firstLeased ??= page.kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
     oversized += page.kvs.filter(
       ({ value }) => 3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
     ).length;
     progress?.update({ done: keys, total, count: keys, noun: 'keys' });
   }
   await target.write(shape.tail);
-  return { keys, leased, oversized, revision: isPinned ? revision : null };
+  return { keys, leased, firstLeased, oversized, revision: isPinned ? revision : null };
 }
 
 async function hasSpecialKey(format: ExportFormat, pages: Pages): Promise<boolean> {

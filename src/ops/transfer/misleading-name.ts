@@ -21,6 +21,13 @@ export function describeMisleadingName(invocation: CliCommandInvocation<'export'
   return `export cannot write ${ending} files, so ${path} gets NDJSON. Choose a format with --format, for example: ${line}`;
 }
 
+/** A backup is never compressed, whatever its name says. */
+export function describeMisleadingBackupName(path: string): string | null {
+  const ending = /\.(?:t?gz|zst|xz|bz2|lz4|zip)$/i.exec(path)?.[0];
+  if (ending === undefined) return null;
+  return `backup cannot write ${ending} files, so ${path} is not compressed. To compress a backup, give - as the file, and pipe it into gzip`;
+}
+
 /** Resolves with the second name of the file; null if there is no file. A scheduled export keeps only its previous output. */
 export async function keepReplacedFile(path: string): Promise<string | null> {
   if ((await stat(path).catch(() => null))?.isFile() !== true) return null;

@@ -40,3 +40,11 @@ it.each([['keys'], ['keys.txt'], ['keys.jsonl'], ['app.env.json'], ['app.env.old
     expect(readdirSync(dir)).toEqual([name]);
   },
 );
+
+it.each([
+  ['monday.backup.gz', /^warning: .*is not compressed/],
+  ['monday.backup', /^$/],
+])('says whether the backup %s lacks the compression that its name promises', async (name, warning) => {
+  const { exit, err } = await cli(['backup', join(dir, name), '--quiet'], { cluster: fakeCluster() });
+  expect([exit, err]).toEqual([0, expect.stringMatching(warning)]);
+});

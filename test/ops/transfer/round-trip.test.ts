@@ -128,7 +128,7 @@ it('leaves leases out of an export, and says so', async () => {
   await cluster.kv.put('b', '2', { lease });
   const run = await cli(['export', '-'], { cluster });
   expect(run.out).toBe('{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n');
-  expect(run.err).toContain('1 key will expire with a lease');
+  expect(run.err).toMatch(/1 key will expire with a lease.*the first is \S+\)/);
   const json = await cli(['export', join(dir, 'leased.ndjson'), '--json'], { cluster });
   expect(JSON.parse(json.out)).toMatchObject({ exported: 2, leased: 1 });
 });

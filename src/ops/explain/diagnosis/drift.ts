@@ -95,7 +95,7 @@ function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
               runCommand('sync'),
               onMachines(cluster, ids, `make the same change in the node.json of ${list(ids)}`),
             ]),
-        byHand('restart one node at a time, each after can-stop NODE --wait 2m has succeeded'),
+        onMachines(cluster, ids, describePlannedRestart(cluster, ids)),
       ];
   return [{ kind: 'slow-heartbeat', severity: 'warn', nodes: ids, text, evidence: [], remedy }];
 }
