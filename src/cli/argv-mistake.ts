@@ -60,6 +60,8 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   const position = readArgvPosition(argv);
   const { spec, words } = position;
   const [first = '', second] = words;
+  const advice = adviseOnOneNode(message, position);
+  if (advice !== null) return new UsageError(message, { next: advice });
   if (message.startsWith('unknown command')) return unknownCommandError(position, argv);
   if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second, position.given);
   const help = adviseHelp(spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec));
@@ -68,6 +70,13 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   if (spec === null || !/^(too many arguments|missing required argument)/.test(message))
     return new UsageError(message, { next: help });
   return wrongCountError(message, { ...position, spec });
+}
+
+/** For `put b 1 --node n4` and `@n4 put b 1`. */
+function adviseOnOneNode(message: string, { spec, given }: ArgvPosition): string | null {
+  const hasFlag = /^unknown option '--node[=']/.test(message) && spec?.group === 'keys and values';
+  if (!hasFlag && !message.startsWith("unknown command '@")) return null;
+  return `to ask one node, use at in the shell: ${formatCommand(argvTargetOf(given), 'sh -c', ['at NODE COMMAND'])}`;
 }
 
 /** Only global flags may come before the command. Null if the flag is not one of a command that follows it. */

@@ -457,6 +457,8 @@ describe('habits of etcdctl and redis-cli', () => {
     ['get app/a --rev=0', 0, '1'],
     ['--command-timeout=3s get app/ --prefix --order DESCEND', 0, 'app/b\t2\napp/a\t1\n'],
     ['get app/ --prefix --bogus 7', 2, "unknown option '--bogus'"],
+    ['put b 1 --node n4', 2, "sh -c 'at NODE COMMAND'"],
+    ['@n4 put b 1', 2, "sh -c 'at NODE COMMAND'"],
     ['del app/ --prefix --prev-kv', 2, "txn 'get KEY' 'del KEY'"],
     ['put app/a 2 --lease=0', 0, 'OK'],
     ['-h 10.0.0.7 get app/a', 2, '--url ws://HOST:PORT'],

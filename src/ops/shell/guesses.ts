@@ -1,3 +1,4 @@
+import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { type AdviceTarget, formatCommand } from '../commands/advised-command.ts';
 import { COMMAND_REGISTRY } from '../commands/registry.ts';
 
@@ -120,4 +121,18 @@ export function answerArgumentGuess(command: string, argument: string | undefine
   const fits = (pattern: RegExp): boolean => pattern.test(argument) && (pattern === NODE || !NODE.test(argument));
   const answers = ARGUMENT_GUESSES.flatMap(([name, pattern, answer]) => (name === command && fits(pattern) ? [answer] : []));
   return answers.length === 0 ? null : formatAnswers(answers, argument, target);
+}
+
+/** Finds `--node NODE`, `--node=NODE` or `@NODE` in a line. `others` are its remaining words. */
+export function findNodeGuess(
+  words: readonly CommandLineWord[],
+): { readonly word: CommandLineWord; readonly node: string; readonly others: readonly CommandLineWord[] } | null {
+  const at = words.findIndex(
+    ({ text, quoted }, i) => !quoted && (/^--node(=|$)/.test(text) || (i === 0 ? /^@./ : /^@n\d+$/).test(text)),
+  );
+  const word = words[at];
+  if (word === undefined) return null;
+  const hasValue = word.text !== '--node';
+  const node = hasValue ? word.text.replace(/^(@|--node=)/, '') : (words[at + 1]?.text ?? 'NODE');
+  return { word, node, others: words.toSpliced(at, hasValue ? 1 : 2) };
 }

@@ -1,6 +1,7 @@
 /** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
+import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
@@ -9,6 +10,7 @@ import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { refreshFor } from '../commands/fresh-status.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
+import { AT_COMMAND } from '../commands/keys/at-command.ts';
 import { prepareCommandAt, splitTargetNode } from '../commands/keys/send-to-node.ts';
 import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
 import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
@@ -21,7 +23,7 @@ import {
   unknownCommandError,
 } from '../commands/registry.ts';
 import { expandHome } from '../commands/typed-path.ts';
-import { answerArgumentGuess, answerCommandGuess } from './guesses.ts';
+import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
 import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
@@ -91,6 +93,7 @@ function parseWords(
   const { node, typed } = splitTargetNode(repeated?.rest ?? words);
   const [name, ...rest] = withoutGroup(translateRedisEtcdSyntax(typed, specs, base), specs);
   const spec = findCommand(name.text, specs);
+  if (node === null) refuseGuessedNode(typed, specs);
   refuseGuessedArgument(name, rest, base);
   if (spec === null) throw unavailableError([name, ...rest], base);
   const emit = createResultEmitter(base.emit, format);
@@ -110,6 +113,21 @@ function parseWords(
     };
   };
   return { refresh: () => refreshFor(spec, args, context.driver, node?.name), prepare };
+}
+
+/** Refuses `put b 1 --node n4` and `@n4 put b 1`, and shows the same command with `at`. */
+function refuseGuessedNode(words: readonly CommandLineWord[], specs: readonly CommandSpec[]): void {
+  const guess = findNodeGuess(words);
+  const [name, ...rest] = guess?.others ?? [];
+  const spec = findCommand(name?.text ?? '', specs);
+  if (guess === null || spec?.group !== 'keys and values' || findCommand(AT_COMMAND.name, specs) === null) return;
+  // In `put b @n4`, the word is a value.
+  if (words[0] === name && acceptsWords(spec, words.slice(1))) return;
+  const line = [spec.name, ...rest.map(({ text, quoted }) => (quoted ? quoteConsoleShellWord(text) : text))].join(' ');
+  const message = guess.word.text.startsWith('@')
+    ? `"${guess.word.text}" does not choose a node`
+    : `${spec.name} has no flag --node`;
+  throw new UsageError(message, { column: guess.word.start, next: `to ask one node, write at ${guess.node} ${line}` });
 }
 
 /** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
