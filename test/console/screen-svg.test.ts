@@ -31,7 +31,7 @@ it('writes each element of an animation once, with the times at which it shows',
   ];
   const svg = animationSvg({ cols: 1, rows: 1 }, '', frames, 1_000, 1);
   expect(svg).toContain('<g id="g0" opacity="1"><a/></g><g id="g1" opacity="0"><b/></g><g id="g2" opacity="1"><c/></g>');
-  expect(svg).toContain('@keyframes g1{0%{opacity:1}25%{opacity:0}50%{opacity:1}to{opacity:1}}');
+  expect(svg).toContain('@keyframes g1{0%,50%,to{opacity:1}25%{opacity:0}}');
 });
 
 it('is small enough for a page', () => {

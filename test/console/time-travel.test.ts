@@ -213,13 +213,13 @@ describe('the past on the screen', () => {
       const driver = new FakeDriver(led('n1', 1));
       const bench = new ConsoleBench(driver, columns, rows);
       await bench.output.until(has('3/3 up', 'n1 leads'));
-      driver.emit(won(1, 100, 'n1', 1));
+      driver.emit(won(1, 0, 'n1', 1));
       await bench.output.until(has('won term 1'));
       driver.setClusterStatus(led('n2', 2));
-      driver.emit(won(2, 5_100, 'n2', 2));
+      driver.emit(won(2, 0, 'n2', 2));
       await bench.output.until(has('won term 2', 'n2 leads'));
-      await bench.type('<', has('n2 leads', 'PAST', 'step 2 of 2'));
-      await bench.type('<', has('n1 leads', 'Showing 12:04:31.320', 'step 1 of 2', 'PAST'));
+      await bench.type('<', has('new leader n2', 'PAST', 'step 2 of 2'));
+      await bench.type('<', has('n1 leads', 'Showing 12:04:31.220', 'step 1 of 2', 'PAST'));
       await bench.type('4', has('KEYS', 'as of rev'));
       await bench.type('8', has('SHELL'));
       await bench.type('put a 1\r', has('this is a past moment'));
@@ -272,12 +272,12 @@ describe('the past on the screen', () => {
   }, 30_000);
 });
 
-it('shows a heal with the first status that lacks the fault, also at an event just before the heal', () => {
+it('shows no heal at a Raft event just before it, although one status has both', () => {
   const recording = new ClusterRecording();
   const healed = fakeEvent(2, 'healed: isolate n1', { kind: 'fault', severity: 'info', fault: 1, time: FAKE_NOW + 150 });
   recording.append(led('n1', 1), [], 0, FAKE_NOW);
   recording.append(led('n2', 2), [won(1, 100, 'n2', 2), healed], 200, FAKE_NOW + 200);
-  expect(new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
+  expect(new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq)).toEqual([1]);
 });
 
 it('reads the commands of a past log from the nodes, but not those of entries that have replaced them', () => {

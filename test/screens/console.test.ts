@@ -84,7 +84,7 @@ describe('the console on a cluster of its own', () => {
       has(`${next} leads term`, `${first} led term`, 'started an election', 'voted for it', `${first} killed`),
     );
     await screen.press('\x1b', (text) => !text.includes('voted for it'));
-    await screen.press('<', has('PAST', `${next} leads`));
+    await screen.press('<', has('PAST', `The leader ${first} is killed`));
     // The first election was over before this console looked; the time before the fault was not.
     await screen.press('[[[[[', has('PAST', `${first} leads`, '3/3 up'));
     await screen.press('R', has('this is a past moment'));
@@ -94,7 +94,9 @@ describe('the console on a cluster of its own', () => {
     await answer(screen, 'y', screen.exited);
     const replay = open(['replay', 'story.ndjson'], 80, 24);
     await replay.until(has('REPLAY', `${next} leads`, '2/3 up'));
-    await replay.press('<', has(`${next} leads`));
+    await replay.press('<', has(`The leader ${first} is killed`));
+    await replay.press('P', has('STEP 2 OF'));
+    await replay.until(has('STEP 3 OF'));
     await replay.press('[[[[[', has('3/3 up', `${first} leads`));
     replay.keys('q');
     expect(await replay.exited).toBe(0);

@@ -1,17 +1,22 @@
 /** Records docs/console.svg, the README's animation, on five real nodes and in real time: `npm run picture`. */
+
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PLAY_STEP_MS } from '../../src/console/state/playback.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { animationSvg, captionElement, type SvgFrame } from '../support/screen-svg.ts';
 
 const PICTURE = resolve(import.meta.dirname, '../../docs/console.svg');
 const TITLE =
-  'The console on five real nodes: traffic flows, the leader is killed, another node is elected, the restarted node catches up, and in a partition a key has a different value on each side.';
+  'The console on five real nodes: traffic flows, the leader is killed, the election of another node is played step by step, the restarted node catches up, and in a partition a key has a different value on each side.';
 const COLUMNS = 112;
 const ROWS = 36;
-const FRAME_MS = 800;
+/** Each frame adds to the size of the file. */
+const FRAME_MS = 1_500;
+/** The keys and entries of a step are read after it is drawn. */
+const LOAD_MS = 500;
 
 class Recording {
   readonly frames: SvgFrame[] = [];
@@ -29,8 +34,24 @@ class Recording {
   /** Presses `keys`, and records under `caption` until the screen has shown `wanted` for `holdMs`. */
   async scene(caption: string, keys: string, wanted: RegExp, holdMs: number): Promise<void> {
     const played = this.#screen.press(keys, (text) => wanted.test(text)).then(() => sleep(holdMs, true));
-    do this.frames.push({ atMs: this.elapsedMs, elements: [...this.#screen.svgElements, captionElement(caption, ROWS + 1)] });
+    do this.#addFrame(caption);
     while (!(await Promise.race([played, sleep(FRAME_MS, false)])));
+  }
+
+  /** Plays the last election, with one frame for each step. */
+  async election(caption: string): Promise<void> {
+    const first = await this.#screen.press('P', (text) => text.includes('STEP 1 OF'));
+    for (let step = 1; step <= Number(/STEP 1 OF (\d+)/.exec(first)?.[1]); step += 1) {
+      await this.#screen.until((text) => text.includes(`STEP ${step} OF`));
+      await sleep(LOAD_MS);
+      this.#addFrame(caption);
+    }
+    await sleep(PLAY_STEP_MS);
+    await this.#screen.press('\x1b', (text) => text.includes('LIVE'));
+  }
+
+  #addFrame(caption: string): void {
+    this.frames.push({ atMs: this.elapsedMs, elements: [...this.#screen.svgElements, captionElement(caption, ROWS + 1)] });
   }
 }
 
@@ -44,6 +65,7 @@ async function record(screen: PtyScreen): Promise<string> {
   await recording.scene('Press f: the faults, and what each of them does.', 'f', /FAULT ON/, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
   await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 3_000);
+  await recording.election('Press P: the election is played step by step, with each vote and its rule.');
   await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 3_000);
   await recording.scene(
     'Cut two nodes off: the majority keeps serving.',

@@ -25,11 +25,13 @@ export class ConsoleSession {
   readonly cluster: FakeDriver = new FakeDriver();
   readonly driver: ClusterDriver;
   readonly effects: Effect[] = [];
-  readonly #recording = new ClusterRecording();
+  readonly #recording: ClusterRecording;
   readonly #console: Store;
+  readonly #timers = new Set<() => void>();
 
   /** With `driver`, the console runs on it instead of the fake cluster. */
-  constructor(changes: Partial<State> = {}, driver?: ClusterDriver) {
+  constructor(changes: Partial<State> = {}, driver?: ClusterDriver, recording = new ClusterRecording()) {
+    this.#recording = recording;
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
     const gate = createWriteProtection({ isOpen: changes.writable !== false, pinned: null });
     if (changes.capabilities !== undefined) this.cluster.setCapabilities(changes.capabilities);
@@ -41,7 +43,7 @@ export class ConsoleSession {
       dispatch: (message) => this.#console.dispatch(message),
       take: (message) => this.#console.take(message),
       state: () => this.state,
-      clock: { now: () => this.state.now, wall: () => this.state.wall },
+      clock: { now: () => this.state.now, wall: () => this.state.wall, after: (_, run) => this.#startTimer(run) },
       openEditor: async (text) => this.editor(text),
       navigator: new RecordingNavigator(this.#recording),
       ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
@@ -56,6 +58,18 @@ export class ConsoleSession {
         effects.carryOut(effect);
       },
     );
+  }
+
+  #startTimer(run: () => void): () => void {
+    this.#timers.add(run);
+    return () => this.#timers.delete(run);
+  }
+
+  /** Lets the timers of the effects expire. */
+  async expireTimers(): Promise<string> {
+    for (const run of [...this.#timers]) if (this.#timers.delete(run)) run();
+    await new Promise((resolve) => setImmediate(resolve));
+    return this.text;
   }
 
   /** From now on, the console sees each change of the fake cluster, and can pause its view. */

@@ -15,6 +15,7 @@ const WHOLE_FRAMES: ReadonlySet<string> = new Set([
   'debug-split-vote-80x24',
   'lesson-ask-en-80x24',
   'past-80x24',
+  'played-election-80x24',
   'torture-80x24',
 ]);
 

@@ -59,10 +59,13 @@ export function animationSvg(size: Size, title: string, frames: readonly SvgFram
   const all = new Set(frames.flatMap(({ elements }) => elements));
   const groups = [...Map.groupBy(all, (element) => shown.map((each) => Number(each.has(element))).join(''))];
   const keyframes = groups.map(([pattern], id) => {
-    const steps = frames.flatMap(({ atMs }, at) =>
-      pattern[at] === pattern[at - 1] ? [] : `${Number(((100 * atMs) / durationMs).toFixed(2))}%{opacity:${pattern[at]}}`,
+    const changes = frames.flatMap(({ atMs }, at) =>
+      pattern[at] === pattern[at - 1] ? [] : { time: `${Number(((100 * atMs) / durationMs).toFixed(1))}%`, opacity: pattern[at] },
     );
-    return `#g${id}{animation-name:g${id}}@keyframes g${id}{${steps.join('')}to{opacity:${pattern.at(-1)}}}`;
+    const steps = [...Map.groupBy([...changes, { time: 'to', opacity: pattern.at(-1) }], ({ opacity }) => opacity)].map(
+      ([opacity, own]) => `${own.map(({ time }) => time).join()}{opacity:${opacity}}`,
+    );
+    return `#g${id}{animation-name:g${id}}@keyframes g${id}{${steps.join('')}}`;
   });
   return documentSvg(size, title, [
     `<style>@media (prefers-reduced-motion:no-preference){g g{animation:${durationMs}ms step-end infinite}`,

@@ -1,3 +1,5 @@
+import type { NodeId } from '../brand.ts';
+
 /**
  * The screen's words for the reasons of elections and role changes. The keys are fixed values of the protocol: nodes of all
  * releases report them, and recordings and `--json` keep them. `*` is a node, a list of nodes or a number.
@@ -39,4 +41,11 @@ export function formatElectionReason(reason: string, node: string | null): strin
     if (pattern.test(reason)) return reason.replace(pattern, shown);
   }
   return reason;
+}
+
+/** Which leader `node` has lost according to a reason that it reported, and for how long that leader was silent. */
+export function parseLeaderLoss(reason: string, node: NodeId): { readonly leader: NodeId; readonly silenceMs: number } | null {
+  const named = /^(?:the connection to (\S+) closed$|(\S+) (?:seems to be gone|hands over)$|no word from (\S+) )/.exec(reason);
+  const leader = reason.startsWith('no majority heard') ? node : (named?.[1] ?? named?.[2] ?? named?.[3]);
+  return leader === undefined ? null : { leader: leader as NodeId, silenceMs: Number(/ for (\d+) ms$/.exec(reason)?.[1] ?? 0) };
 }

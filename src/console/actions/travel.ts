@@ -2,11 +2,13 @@
 
 import { formatPastTime } from '../../base/text/wording.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
+import { keyFor } from '../input/keymap.ts';
 import { withoutDuplicateFaults } from '../state/event-runs.ts';
 import { onVisibleNode } from '../state/filter.ts';
 import { logEntries } from '../state/logs.ts';
 import { emit, type Message } from '../state/messages.ts';
 import type { Binding } from '../state/pane.ts';
+import { canPlayElections, hasNextStep, NO_VOTES, playback } from '../state/playback.ts';
 import type { TimeStep } from '../state/recording-navigator.ts';
 import { steadyRoundTrips } from '../state/round-trips.ts';
 import { toShownStatus } from '../state/shown-status.ts';
@@ -34,6 +36,16 @@ function freeze(state: State): State {
   return emit(state, { type: 'travel', move: state.replay ? 'end' : 'here' });
 }
 
+function play(state: State): State {
+  if (state.debug !== null)
+    return notify(
+      state,
+      `In virtual time, ${keyFor(state.keymap, 'freeze')} runs the cluster, and ${keyFor(state.keymap, 'event-on')} steps through it.`,
+    );
+  if (!canPlayElections(state)) return notify(state, NO_VOTES);
+  return playback.get(state).isPlaying ? playback.reset(state) : emit(state, { type: 'travel', move: 'play' });
+}
+
 export const TRAVEL_KEYS: readonly Binding[] = [
   {
     action: 'freeze',
@@ -43,10 +55,19 @@ export const TRAVEL_KEYS: readonly Binding[] = [
     isOffered: isPresent,
     run: freeze,
   },
-  travelKey('event-back', ',', 'Go to the previous event, in every view.', 'step'),
-  travelKey('event-on', '.', 'Go to the next event.', 'step'),
-  travelKey('election-back', '<', 'Go to the previous election of a leader.', 'news'),
-  travelKey('election-on', '>', 'Go to the next election of a leader.', 'news'),
+  travelKey('event-back', ',', 'Go to the previous event, or step of an election, in every view.', 'step'),
+  travelKey('event-on', '.', 'Go to the next event, or step of an election.', 'step'),
+  travelKey('election-back', '<', 'Go back to the beginning of an election.', 'news'),
+  travelKey('election-on', '>', 'Go to the beginning of the next election.', 'news'),
+  {
+    action: 'play-election',
+    keys: ['P'],
+    hint: null,
+    summary: 'Play the last election step by step, with its votes; or pause it.',
+    leavesPage: true,
+    isAvailable: canPlayElections,
+    run: play,
+  },
   travelKey('time-back', '[', 'Go back by one second.', 'second'),
   travelKey('time-on', ']', 'Go forward by one second.', 'second'),
   {
@@ -63,23 +84,25 @@ export const TRAVEL_KEYS: readonly Binding[] = [
 
 export function showMoment(state: State, { moment, move, begins = null }: Message & { type: 'moment' }): State {
   if (moment === null) {
-    const back = move.endsWith('back');
+    const back = move.endsWith('back') || move === 'play';
     const since = back && begins !== null ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}` : '';
-    return notify(
-      state,
-      `No ${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'} is recorded${since}.`,
-    );
+    const missing = `${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'}`;
+    return notify(playback.reset(state), `No ${move === 'play' ? 'election' : missing} is recorded${since}.`);
   }
   const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
-  return showData({ ...state, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status, moment.wall) });
+  const next = playback.set(state, { isPlaying: move === 'play' && hasNextStep(moment) });
+  return showData({ ...next, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status, moment.wall) });
 }
 
 export function returnToLive(state: State): State {
   const { live } = state;
   if (live === null) return state;
-  return emit(showData({ ...state, moment: null, live: null }, { ...live, events: withoutDuplicateFaults(live.events) }), {
-    type: 'present',
-  });
+  return emit(
+    showData({ ...playback.reset(state), moment: null, live: null }, { ...live, events: withoutDuplicateFaults(live.events) }),
+    {
+      type: 'present',
+    },
+  );
 }
 
 function showData(state: State, { status, checks, events }: NonNullable<State['live']>): State {

@@ -26,6 +26,7 @@ import { keyJournal } from '../state/key-journal.ts';
 import { clientAt, markAsPast } from '../state/key-moment.ts';
 import type { Effect, Message, Task } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
+import { hasNextStep, PLAY_STEP_MS, playback } from '../state/playback.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
 import { readOnlyReason, type State } from '../state/state.ts';
@@ -42,7 +43,7 @@ export interface EffectContext {
   suspend(): void;
   redraw(): void;
   openEditor(text: string): Promise<EditorOutcome>;
-  readonly clock: Pick<Timers, 'now' | 'wall'>;
+  readonly clock: Timers;
   copy(text: string): void;
   state(): State;
   readonly navigator: RecordingNavigator;
@@ -79,6 +80,7 @@ export class EffectRunner {
   };
   readonly #output = createOutputFormatSetting({ json: false });
   #returnsToLive = 0;
+  #cancelNextStep: (() => void) | null = null;
   #running = new AbortController();
   /** The command whose question is open. It holds the plan that the user sees. */
   #asked: { readonly id: number; readonly run: () => Promise<void> } | null = null;
@@ -134,6 +136,7 @@ export class EffectRunner {
         return this.#travel(effect.move);
       case 'present':
         this.#returnsToLive += 1;
+        this.stopPlaying();
         return deps.navigator.return();
       case 'record':
         return deps.record(effect.event);
@@ -181,8 +184,24 @@ export class EffectRunner {
     defer(() => dispatch({ type: 'history', lines: history.lines }));
   }
 
+  stopPlaying(): void {
+    this.#cancelNextStep?.();
+    this.#cancelNextStep = null;
+  }
+
+  /** The election waits while something covers it. The timer also runs during a pause, since that key may be taken back. */
+  #scheduleNextStep(): void {
+    this.#cancelNextStep = this.#deps.clock.after(PLAY_STEP_MS, () => {
+      const state = this.#deps.state();
+      if (playback.get(state).isPlaying && state.overlay === null) this.#travel('play');
+      else this.#scheduleNextStep();
+    });
+  }
+
   #travel(move: TimeStep): void {
+    this.stopPlaying();
     const moment = this.#deps.navigator.go(move);
+    if (move === 'play' && hasNextStep(moment)) this.#scheduleNextStep();
     const { begins } = this.#deps.navigator;
     const returns = this.#returnsToLive;
     defer(() => {

@@ -6,13 +6,14 @@ import { dim, type Row, span, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type KeyBinding, keyFor, keyLabel } from '../input/keymap.ts';
 import { type Hint, homeOf, overlayOf, registry, type View, viewOf } from '../state/pane.ts';
+import { findPlayKey, hasNextStep, playback } from '../state/playback.ts';
 import type { State } from '../state/state.ts';
 import { NOTICE_STYLES } from './status-line.ts';
 import { debugHints } from './virtual-time.ts';
 
 /** The help lists the other keys. */
 const MAX_HINTS = 8;
-const REPLAY_HINT_MS = 30_000;
+const REPLAY_HINT_MS = 60_000;
 
 export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   const [view, overlay] = [viewOf(state), overlayOf(state)];
@@ -41,28 +42,36 @@ function defaultHints(state: State, { isLong }: View): readonly Hint[] {
   return [...sorted.flatMap(hintOf), ...(has('down') ? [[move, 'move'] as const] : [])];
 }
 
-/** An election is over before the user has seen it. The key that returns to it takes the place of the most obvious hint. */
+/** An election is over before the user has seen it. The key that plays it takes the place of the most obvious hint. */
 function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
   if (state.view !== homeOf(state) || state.moment !== null || state.debug !== null || state.lesson !== null) return hints;
   const led = state.metrics.phases.filter(({ term }) => term > 0);
   const elected = led.find(({ term }) => term === led.at(-1)?.term);
   if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS) return hints;
-  const label = state.size.columns < 90 ? 'replay' : 'replay election';
-  return [[keysFor(state, 'election-back'), label], ...hints.filter(([, text]) => text !== OPEN.hint)];
+  const key = findPlayKey(state);
+  const hint: Hint = key === null ? [keysFor(state, 'election-back'), 'last election'] : [key, 'play election'];
+  return [hint, ...hints.filter(([, text]) => text !== OPEN.hint)];
 }
 
 /** The hints for a lesson, for time travel and for a read-only console come before those of the view. */
 function leadingHints(state: State): readonly Hint[] {
   const all = registry.get(state).docks.flatMap((dock) => dock.hints(state));
-  if (state.moment !== null) {
-    all.push([keysFor(state, 'event-back', 'event-on'), 'event']);
-    all.push([keysFor(state, 'election-back', 'election-on'), 'election']);
-    all.push([keysFor(state, 'time-back', 'time-on'), 'second']);
-    return state.replay ? all : [...all, ['Esc', 'live']];
-  }
+  if (state.moment !== null) return [...all, ...travelHints(state)];
   if (state.debug !== null && viewOf(state).isStart?.(state) !== true) all.push(...debugHints(state.keymap));
   if (!state.writable && !state.replay && state.torture === null) all.push([keysFor(state, 'write'), 'allow changes']);
   return all;
+}
+
+function travelHints(state: State): readonly Hint[] {
+  const key = findPlayKey(state);
+  const isAtStep = state.moment?.election !== undefined;
+  const action = isAtStep && !hasNextStep(state.moment) ? 'play again' : 'play';
+  const play: Hint[] = key === null ? [] : [[key, playback.get(state).isPlaying ? 'pause' : action]];
+  const live: Hint[] = state.replay ? [] : [['Esc', 'live']];
+  const moves = keysFor(state, 'event-back', 'event-on');
+  const elections: Hint = [keysFor(state, 'election-back', 'election-on'), 'election'];
+  if (isAtStep) return [...play, [moves, 'step'], ...live, elections];
+  return [[moves, 'event'], elections, ...play, ...live, [keysFor(state, 'time-back', 'time-on'), 'second']];
 }
 
 function hintOf({ hint, keys }: KeyBinding): readonly Hint[] {

@@ -92,6 +92,7 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
 function momentText({ replay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
   const where = `Showing ${formatPastTime(moment.wall, wall)}`;
-  const position = `step ${formatWithCommas(count)} of ${formatWithCommas(of)}`;
-  return replay ? `${where}, ${position}` : `${where}, ${formatAge(wall - moment.wall)} ago, ${position}; Esc returns to live`;
+  // The dock counts the steps of an election.
+  const position = moment.election === undefined ? `, step ${formatWithCommas(count)} of ${formatWithCommas(of)}` : '';
+  return replay ? `${where}${position}` : `${where}, ${formatAge(wall - moment.wall)} ago${position}; Esc returns to live`;
 }

@@ -3,13 +3,16 @@
 import type { TypedFlags } from '../../base/text/advised-line.ts';
 import { formatClockTime } from '../../base/text/wording.ts';
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
+import { isVictory } from '../../ops/explain/explanation-context.ts';
 import { describeFinding, isOutage } from '../../ops/explain/finding.ts';
 import { listLiveFindings } from '../../ops/explain/findings.ts';
+import { doesClusterReportLogEntries } from '../../ops/explain/log-cells.ts';
 import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
 import { ShellSession } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
 import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
+import { describeLastElection, ELECTION_OFFER } from './spoken-election.ts';
 import { announceStaleKeys } from './spoken-keys.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
@@ -25,6 +28,7 @@ export async function runScreenReaderConsole(
   const session = new ShellSession(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
     ...limits,
     spoken: true,
+    answerLine: (line) => (/^(p|play)$/i.test(line) ? describeLastElection(driver) : null),
   });
   const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text), Date.now, globals.clusterFlags);
   speaker.start();
@@ -44,6 +48,8 @@ export class ScreenReaderAnnouncer {
   readonly #predictions: PredictionAnnouncer;
   #pending: ClusterEvent[] = [];
   #lastSpoken = '';
+  /** The steps of an election are offered once, after the first one that is announced. */
+  #offer: 'not yet' | 'due' | 'made' = 'not yet';
   #timer: NodeJS.Timeout | null = null;
 
   constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now, clusterFlags: TypedFlags = {}) {
@@ -60,6 +66,7 @@ export class ScreenReaderAnnouncer {
     this.#stops.push(
       this.#driver.onEvent((event) => {
         this.#predictions.event(event);
+        if (!past && isVictory(event) && this.#offer === 'not yet') this.#offer = 'due';
         if (!past && isAnnounced(event)) this.#pending.push(event);
         this.#settle();
       }),
@@ -94,8 +101,14 @@ export class ScreenReaderAnnouncer {
     this.#pending = [];
     for (const event of unexpected) this.#say(describeEvent(event));
     // While the outcome of a fault is pending, the screen reader announces the cluster state only after it.
-    if (this.#predictions.isMeasuring()) this.#settle();
-    else this.#sayState();
+    if (this.#predictions.isMeasuring()) {
+      this.#settle();
+      return;
+    }
+    this.#sayState();
+    if (this.#offer !== 'due' || !doesClusterReportLogEntries(this.#driver.status())) return;
+    this.#offer = 'made';
+    this.#say(ELECTION_OFFER);
   }
 
   #diagnosis(): string {

@@ -1,7 +1,10 @@
 /** Gives the header its outage, and reports the beginning and the end of each outage among the events. */
 
+import { findCommittedTerm } from '../../ops/explain/status-at-step.ts';
 import { addOwnEvent } from './events.ts';
-import { addPhase, findOpenOutage, formatOutageLength, listOutages, type Outage } from './phases.ts';
+import { memoize } from './memoize.ts';
+import { whyWritesStop } from './outage.ts';
+import { addPhase, findOpenOutage, formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 
@@ -11,11 +14,22 @@ const LASTING_MS = 1_500;
 /** The beginning of the newest outage whose start was reported, and the newest end that was. */
 const reported = slot({ from: Number.NEGATIVE_INFINITY, to: Number.NEGATIVE_INFINITY });
 
+/** The phases up to the shown moment. They are dated afterwards, so by time alone they could include the end of an election. */
+export const shownPhases = memoize(
+  ['metrics', 'moment', 'status'],
+  ({ metrics: { phases }, moment, status }): readonly Phase[] => {
+    if (moment === null) return phases;
+    const committedTerm = findCommittedTerm(status);
+    const later = phases.findIndex(({ at, term }) => at > moment.wall || term > committedTerm);
+    const past = later < 0 ? phases : phases.slice(0, later);
+    // The status of a moment may be older than an outage.
+    return past.at(-1)?.reason != null && whyWritesStop(status) === null ? past : addPhase(past, status, moment.wall);
+  },
+);
+
 /** The outage at the shown moment. The status decides if the phases do not cover it, as before the first data arrive. */
-export function shownOutage({ metrics: { phases }, moment, status, wall }: State): Outage | null {
-  if (moment === null) return findOpenOutage(addPhase(phases, status, wall));
-  const isCovered = phases.some(({ at }) => at <= moment.wall);
-  return findOpenOutage(isCovered ? phases : addPhase([], status, moment.wall), moment.wall);
+export function shownOutage(state: State): Outage | null {
+  return findOpenOutage(state.moment === null ? addPhase(state.metrics.phases, state.status, state.wall) : shownPhases(state));
 }
 
 export function reportOutages(state: State): State {

@@ -22,8 +22,9 @@ export function awaitsElection(cluster: ClusterStatus): boolean {
 }
 
 /** A new leader serves once it has committed an entry of its own term. On busy disks that takes longer than the election. */
-function awaitsFirstCommit(cluster: ClusterStatus): boolean {
-  const leader = findLeaderNode(cluster)?.status;
+export function awaitsFirstCommit(cluster: ClusterStatus): boolean {
+  const { status: leader, hasJustWon } = findLeaderNode(cluster) ?? {};
+  if (hasJustWon) return true;
   if (leader == null || leader.lastTerm !== leader.term) return false;
   const { tail, commitIndex, term } = leader;
   return (tail.terms[Math.max(0, commitIndex - tail.first)] ?? term) < term;

@@ -1,6 +1,7 @@
 /** Reports in the event list whether the forecast of each fault was right, and reports again if that changes. */
 
 import { addOwnEvent } from './events.ts';
+import { shownPhases } from './outage-reports.ts';
 import { type ClusterHistory, evaluatePrediction, formatOutcome, type PredictionOutcome } from './outcome.ts';
 import { findOpenOutage } from './phases.ts';
 import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './predictions.ts';
@@ -60,7 +61,10 @@ export function reportOutcomes(state: State): State {
   return next;
 }
 /** The outcome of a fault as far as it is known at the shown moment; null without a forecast. */
-export function outcomeOfFault({ predictions, events, metrics, wall }: State, id: number | null): PredictionOutcome | null {
+export function outcomeOfFault(state: State, id: number | null): PredictionOutcome | null {
+  const { predictions, events, wall } = state;
   const prediction = predictions.list.find(({ fault }) => fault.id === id);
-  return prediction === undefined ? null : evaluatePrediction(prediction, { events: events.items, phases: metrics.phases }, wall);
+  return prediction === undefined
+    ? null
+    : evaluatePrediction(prediction, { events: events.items, phases: shownPhases(state) }, wall);
 }

@@ -1,12 +1,27 @@
-/** Moves the console through a recording of the cluster: by event, by election or by time. */
+/** Moves the console through a recording of the cluster: by event, by election, by the steps of an election or by time. */
 
 import { clamp } from '../../base/numbers.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
-import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
-import { isHealEvent, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
+import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
+import { listVoters } from '../../ops/explain/connectivity.ts';
+import { type ElectionStep, listElectionSteps } from '../../ops/explain/election-steps.ts';
+import type { Election } from '../../ops/explain/elections.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { withoutDuplicateFaults } from './event-runs.ts';
+import { awaitsFirstCommit } from './outage.ts';
+import { NEAR_EVENTS, type Point, RecordedPast } from './recorded-past.ts';
 
-export type TimeStep = 'here' | 'event-back' | 'event-on' | 'election-back' | 'election-on' | 'time-back' | 'time-on' | 'end';
+/** `play` goes to the next step of an election, or else to the beginning of the nearest one. */
+export type TimeStep =
+  | 'here'
+  | 'event-back'
+  | 'event-on'
+  | 'election-back'
+  | 'election-on'
+  | 'time-back'
+  | 'time-on'
+  | 'end'
+  | 'play';
 
 /** The recorded state of the cluster at a past moment. Times in `status` are wall-clock milliseconds, like `wall`. */
 export interface Moment {
@@ -15,14 +30,32 @@ export interface Moment {
   readonly events: readonly ClusterEvent[];
   readonly checks: SafetyChecks | null;
   readonly place: { readonly count: number; readonly of: number };
+  /** The next events. They are never shown, but say which messages are later than this moment. */
+  readonly coming?: readonly ClusterEvent[];
+  /** Present at a step of an election. `steps` ends with that step, and the election has `of` in all. */
+  readonly election?: { readonly steps: readonly ElectionStep[]; readonly of: number };
+}
+
+interface Stop extends Point {
+  readonly step: ElectionStep;
+  /** No later frame may be shown. */
+  readonly lastFrame?: number;
+}
+
+interface Position extends Point {
+  /** The election whose steps the user follows. */
+  readonly tour?: { readonly stops: readonly Stop[]; readonly index: number };
 }
 
 const SCRUB_MS = 1_000;
+/** The first commit of a leader is looked for in this many frames after its victory. */
+const COMMIT_FRAMES = 32;
 
 export class RecordingNavigator {
   readonly #recording: ClusterRecording;
-  /** Displayed position in the recording; null in the present. `seq`: the selected event at that time; null between events. */
-  #at: { readonly time: number; readonly seq: number | null } | null = null;
+  #known: { readonly events: object; readonly past: RecordedPast } | null = null;
+  /** Null in the present. */
+  #at: Position | null = null;
 
   constructor(recording: ClusterRecording) {
     this.#recording = recording;
@@ -39,76 +72,110 @@ export class RecordingNavigator {
 
   /** Null if there is no moment in that direction. */
   go(move: TimeStep): Moment | null {
-    const recorded = this.#recording.span;
-    if (recorded === null) return null;
-    const events = this.#recording.events();
-    // The last event may be later than the end of the recording: its time comes from a node's clock, which may be ahead of the
-    // clock of this machine.
-    const span = { from: recorded.from, to: Math.max(recorded.to, events.at(-1)?.event.time ?? 0) };
-    const from = this.#at ?? { time: span.to, seq: null };
-    const next = this.#next(move, from, events, span);
+    const { span } = this.#recording;
+    if (span === null) return null;
+    const next = this.#next(move, this.#at ?? { time: span.to, event: null }, span);
     if (next === null) return null;
     this.#at = next;
-    return this.#moment(next, events);
+    return this.#moment(next);
   }
 
-  #next(
-    move: TimeStep,
-    from: { readonly time: number; readonly seq: number | null },
-    events: readonly RecordedClusterEvent[],
-    span: { readonly from: number; readonly to: number },
-  ): { readonly time: number; readonly seq: number | null } | null {
-    const here = countUntil(events, from);
-    const seen = ({ event }: RecordedClusterEvent): boolean => event.time >= span.from;
-    const stop = (found: RecordedClusterEvent | undefined): { time: number; seq: number } | null =>
-      found === undefined ? null : { time: found.event.time, seq: found.event.seq };
+  get #past(): RecordedPast {
+    const events = this.#recording.events();
+    if (this.#known?.events !== events) this.#known = { events, past: new RecordedPast(this.#recording) };
+    return this.#known.past;
+  }
+
+  #next(move: TimeStep, from: Position, span: { readonly from: number; readonly to: number }): Position | null {
+    const past = this.#past;
+    const here = past.countUntil(from);
+    const isBefore = (point: Point): boolean => past.countUntil(point) < here + Number(from.event === null);
+    const isAfter = (point: Point): boolean => past.countUntil(point) > here;
+    const isRecorded = ({ time }: Point): boolean => time >= span.from;
     switch (move) {
       case 'here':
         return from;
       case 'end':
-        return { time: span.to, seq: null };
+        return { time: span.to, event: null };
       case 'event-back':
-        return stop(events.slice(0, from.seq === null ? here : here - 1).findLast(seen));
+        return stepBy(from, -1) ?? past.events.findLast((each) => isBefore(each) && isRecorded(each)) ?? null;
       case 'event-on':
-        return stop(events.slice(here).find(seen));
+        return stepBy(from, 1) ?? past.events.slice(here).find(isRecorded) ?? null;
       case 'election-back':
-        return stop(events.slice(0, from.seq === null ? here : here - 1).findLast((each) => seen(each) && isElection(each)));
+        return this.#findBeginning(past.elections.toReversed(), isBefore);
       case 'election-on':
-        return stop(events.slice(here).find((each) => seen(each) && isElection(each)));
+        return this.#findBeginning(past.elections, isAfter);
+      case 'play': {
+        if (from.tour !== undefined) return stepBy(from, 1) ?? stepBy(from, -from.tour.index);
+        const playable = past.elections.filter(({ events }) => events.some(({ raft }) => raft?.type === 'election'));
+        return this.#findBeginning(playable.toReversed(), (point) => !isAfter(point)) ?? this.#findBeginning(playable, isAfter);
+      }
       default: {
-        const time = clamp(from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS), span.from, span.to);
-        return time === from.time ? null : { time, seq: null };
+        const time = clamp(from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS), Math.min(span.from, from.time), span.to);
+        return time === from.time ? null : { time: Math.max(time, span.from), event: null };
       }
     }
   }
 
-  #moment(at: { readonly time: number; readonly seq: number | null }, events: readonly RecordedClusterEvent[]): Moment {
-    const count = countUntil(events, at);
-    const last = events[count - 1];
-    // A selected event is shown with the cluster status that was recorded just after it.
-    const frame = at.seq !== null && last !== undefined ? last.frame : this.#recording.frameAt(at.time);
-    // That status may already lack a fault whose end is reported a moment later.
-    const heals = events.slice(count).filter((each) => each.frame <= frame && isHealEvent(each.event));
+  /** An election without steps, as on etcd, begins with its victory. */
+  #findBeginning(elections: readonly Election[], isWanted: (point: Point) => boolean): Position | null {
+    const past = this.#past;
+    for (const election of elections) {
+      const [first, last] = [election.events[0], election.victory ?? election.events.at(-1)].map((event) =>
+        past.find(event ?? null),
+      );
+      // The steps need a status, which takes long to read.
+      if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last))) continue;
+      const since = past.isFirstElection(election) ? Number.NEGATIVE_INFINITY : (this.begins ?? 0);
+      if (last.time < since) continue;
+      const steps = listElectionSteps(election, listVoters(past.recordedAt(last.frame)).length);
+      const stops = steps.flatMap((step): readonly Stop[] => {
+        const found = past.find(step.event);
+        return found === undefined || found.time < since ? [] : [{ time: found.time, event: found.event, step }];
+      });
+      if (isWanted(stops[0] ?? last)) return stops.length === 0 ? last : stopAt(this.#withCommit(stops, steps), 0);
+    }
+    return null;
+  }
+
+  /** No event reports a commit, so the last step is the first status that shows one. The steps before it show no such status. */
+  #withCommit(stops: readonly Stop[], steps: readonly ElectionStep[]): readonly Stop[] {
+    const [past, step] = [this.#past, steps.at(-1)];
+    const victory = past.find(steps.find(({ type }) => type === 'victory')?.event ?? null);
+    if (victory?.event.raft?.type !== 'role' || step === undefined) return stops;
+    const lastFrame = past.findFrame(victory);
+    for (let frame = victory.frame; frame < victory.frame + COMMIT_FRAMES; frame += 1) {
+      const recordedAt = this.#recording.timeOf(frame);
+      if (recordedAt === null) break;
+      const point = { time: Math.max(recordedAt, stops.at(-1)?.time ?? 0), event: null };
+      const status = past.statusAt(point);
+      if (findLeaderNode(status)?.status?.term === victory.event.raft.term && !awaitsFirstCommit(status))
+        return [...stops.map((stop) => ({ ...stop, lastFrame })), { ...point, step }];
+    }
+    return stops;
+  }
+
+  #moment(at: Position): Moment {
+    const [past, { tour }] = [this.#past, at];
+    const [count, events] = [past.countUntil(at), past.events.map(({ event }) => event)];
+    const frame = Math.min(past.findFrame(at), tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY);
     return {
       wall: at.time,
-      status: this.#recording.statusAt(frame),
-      checks: this.#recording.checksAt(frame),
-      events: withoutDuplicateFaults([...events.slice(0, count), ...heals].map(({ event }) => event)),
+      status: past.statusAt(at, frame),
+      checks: this.#recording.timeOf(frame) === null ? null : this.#recording.checksAt(frame),
+      events: withoutDuplicateFaults(events.slice(0, count)),
       place: { count, of: events.length },
+      coming: events.slice(count, count + NEAR_EVENTS),
+      ...(tour && { election: { steps: tour.stops.slice(0, tour.index + 1).map(({ step }) => step), of: tour.stops.length } }),
     };
   }
 }
 
-function countUntil(
-  events: readonly RecordedClusterEvent[],
-  { time, seq }: { readonly time: number; readonly seq: number | null },
-): number {
-  const on = seq === null ? -1 : events.findIndex(({ event }) => event.seq === seq && event.time === time);
-  if (on >= 0) return on + 1;
-  const after = events.findIndex(({ event }) => event.time > time);
-  return after < 0 ? events.length : after;
+function stopAt(stops: readonly Stop[], index: number): Position | null {
+  const stop = stops[index];
+  return stop === undefined ? null : { time: stop.time, event: stop.event, tour: { stops, index } };
 }
 
-function isElection({ event }: RecordedClusterEvent): boolean {
-  return isRaftEventOfType(event, 'role') && event.raft.role === 'leader';
-}
+/** Null outside of an election, and beyond its ends. */
+const stepBy = ({ tour }: Position, steps: number): Position | null =>
+  tour === undefined ? null : stopAt(tour.stops, tour.index + steps);

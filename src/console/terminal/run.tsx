@@ -398,6 +398,7 @@ class Session {
     this.#ended = true;
     this.#cancelTypingPause?.();
     this.#effects.cancel();
+    this.#effects.stopPlaying();
     for (const cleanup of this.#cleanups.reverse()) cleanup();
     // Waits until Ink has written the control sequences that restore the terminal, because they must come before any other
     // output.

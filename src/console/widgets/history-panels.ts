@@ -9,6 +9,8 @@ import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { foldEvents } from '../state/event-runs.ts';
 import { memoize } from '../state/memoize.ts';
+import { shownPhases } from '../state/outage-reports.ts';
+import type { Phase } from '../state/phases.ts';
 import type { State } from '../state/state.ts';
 import { framePanel, shapesOf } from './box.ts';
 import { NO_EVENTS, renderEvent } from './event-row.ts';
@@ -40,16 +42,16 @@ export function drawHistoryPanels(state: State, { width, height }: Area, glyphs:
 
 /** A timeline of up to three rows has no frame. */
 export const drawTimePanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
-  drawTimeAt(state, Math.floor(state.wall / 1_000), width, height, glyphs);
+  drawTimeAt(state, shownPhases(state), Math.floor(state.wall / 1_000), width, height, glyphs);
 
 const drawTimeAt = memoize(
   ['metrics', 'traffic', 'moment', 'keymap'],
-  (state, second: number, width: number, height: number, glyphs: Glyphs): Rows => {
+  (state, phases: readonly Phase[], second: number, width: number, height: number, glyphs: Glyphs): Rows => {
     const { metrics, traffic, moment, keymap } = state;
     const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
     const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
     const timeline = {
-      phases: metrics.phases,
+      phases,
       writes: new Map(samples.map((sample) => [sample.second, sample.writesPerSecond])),
       failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const),
       end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,

@@ -1,4 +1,5 @@
 /** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
+
 import type { NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
@@ -8,6 +9,8 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isOutdated } from '../../ops/explain/connectivity.ts';
 import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
+import type { ElectionStep } from '../../ops/explain/election-steps.ts';
+import { isCandidacy } from '../../ops/explain/explanation-context.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
 import { countLaggingEntries, doesClusterReportLogEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
@@ -35,6 +38,8 @@ export interface NodesScene {
   readonly lateMs?: number;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
   readonly normalLag?: number;
+  /** The steps of an election, up to the one that is shown. */
+  readonly steps?: readonly ElectionStep[] | undefined;
 }
 
 /** Alternatives for one statement, the longest first. */
@@ -157,7 +162,7 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     dim(label.padEnd(room - value.length)),
     span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
-  const [role, votes, own] = [roleOf(scene, node), countVotes(node), problemOf(scene, node)];
+  const [role, votes, own] = [roleOf(scene, node), countVotes(node), noteOf(scene, node)];
   // A narrow card has its votes in the bottom line, unless a problem is shown there.
   const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
   const problem: Phrase | null = isSplit
@@ -170,14 +175,31 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     contactOf(scene, node, room),
   ];
   const note = problem === null ? [] : renderPhrase(problem, width - 5).filter(({ text }) => text !== '');
-  const frame = style !== 'plain' ? style : (problem?.style ?? 'dim');
-  const box = { width, height, title: titleOf(scene, node, width - 5), note, style: frame, isHeavy: word === 'leader' };
+  const frame = [style, problem?.style].find((each) => each !== 'plain') ?? 'dim';
+  const [title, remark] = [titleOf(scene, node, width - 5), stepMarkOf(scene, node)];
+  const box = { width, height, title, remark, note, style: remark.length > 0 ? 'key' : frame, isHeavy: word === 'leader' };
   const card = drawBox(
     box,
     rows.map((row) => [blanks(pad), ...row]),
     glyphs,
   );
   return card.map((row) => clickable(row, { type: 'node', node: node.id }));
+}
+
+/** Marks the nodes that the current step of an election is about. */
+const stepMarkOf = ({ steps, glyphs }: NodesScene, { id }: ObservedNode): Row =>
+  steps?.at(-1)?.nodes.includes(id) ? textRow(shapesOf(glyphs).down, 'key') : [];
+
+/** During the steps of an election, a node's vote in it comes before its problems. */
+function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
+  const { id, status } = node;
+  if (scene.steps === undefined || node.state !== 'up' || status === null) return problemOf(scene, node);
+  if (countVotes(node) !== null) return null;
+  const isOfElection = scene.steps.some(({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term);
+  if (!isOfElection || status.votedFor === null) return problemOf(scene, node);
+  const name = nameOf(scene, status.votedFor, 10);
+  const texts = status.votedFor === id ? ['voted for itself', 'own vote'] : [`voted for ${name}`, `vote: ${name}`, name];
+  return { texts, style: 'plain' };
 }
 
 /** The voters that a leader reaches, the leader that a follower hears, or the election timer. */
@@ -253,13 +275,17 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
   const { status, glyphs, cursor } = scene;
   const nodes = groups.flatMap((group) => group.nodes);
   const columns: Columns<ObservedNode> = [
-    column('', 100, (node) => [blanks(node.id === cursor ? 0 : 1), ...titleOf(scene, node, Math.floor(width / 3))]),
+    column('', 100, (node) => [
+      blanks(node.id === cursor ? 0 : 1),
+      ...titleOf(scene, node, Math.floor(width / 3)),
+      ...stepMarkOf(scene, node),
+    ]),
     // A role has room for the votes of an election, so that the columns stay in place.
     column('', 90, (node) => renderPhrase(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
     column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
     column('', 70, (node) => [dim('commit '), span(String(node.status?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),
-    column('', 60, (node) => renderPhrase(problemOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
+    column('', 60, (node) => renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
   ];
   const [, ...lines] = table(nodes, columns, width - 2, glyphs);
   const rows = nodes.flatMap((node, i) => {

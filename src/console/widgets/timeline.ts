@@ -22,7 +22,7 @@ export interface Timeline {
 
 interface Column {
   readonly from: number;
-  /** All phases that touch this column. */
+  /** All phases that touch this column; none after the moment that time travel shows. */
   readonly phases: readonly Phase[];
 }
 
@@ -38,7 +38,8 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
   const count = Math.max(1, width - LABEL_CELLS - 1);
   // The drawing moves once a second.
   const present = Math.floor(end / 1_000 + 1) * 1_000 - count * COLUMN_MS;
-  const start = cursor === null ? present : Math.min(present, (Math.floor(cursor / COLUMN_MS) - (count >> 2)) * COLUMN_MS);
+  const start =
+    cursor === null ? present : Math.min(present, (Math.floor(cursor / COLUMN_MS) - count + (count >> 2)) * COLUMN_MS);
   const recent = phases.slice(
     Math.max(
       0,
@@ -48,6 +49,7 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
   let touching: readonly Phase[] = [];
   const columns = Array.from({ length: count }, (_, x): Column => {
     const from = start + x * COLUMN_MS;
+    if (cursor !== null && from > cursor) return { from, phases: [] };
     // Columns share their list until a phase begins, which saves most of the work.
     if (touching.length !== 1 || recent.some(({ at }) => at >= from && at < from + COLUMN_MS))
       touching = recent.filter(({ at }, i) => at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from);
@@ -82,7 +84,7 @@ function runsOf<T>(
 const isStopped = ({ phases }: Column): boolean => phases.some((phase) => phase.reason !== null);
 
 function drawWrites(
-  { writes, failures, end }: Timeline,
+  { writes, failures, end, cursor: shownAt }: Timeline,
   columns: readonly Column[],
   height: number,
   cursor: number | null,
@@ -90,7 +92,8 @@ function drawWrites(
 ): readonly Row[] {
   // The present second has no figure yet.
   const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
-  const outcomes = new Map(failures.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
+  const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
+  const outcomes = new Map(known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
   const newest = Math.max(...writes.keys());
   // A dot says that nothing was written, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>

@@ -102,6 +102,8 @@ export interface ObservedNode {
   readonly status: MemberStatus | null;
   /** When the newest data from the node arrived, as `performance.now()`; null if there never was any. */
   readonly seenAt: number | null;
+  /** Only in a past moment: the node's victory is newer than its last status, so no commit of its term is known. */
+  readonly hasJustWon?: true;
   /** Size of the node's database file; absent if the database engine has none. */
   readonly database?: DatabaseSize | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;

@@ -27,6 +27,12 @@ export function isRaftEventOfType<Type extends RaftEvent['type']>(
   return event.node !== null && event.raft?.type === type;
 }
 
+export const isVictory = (event: ClusterEvent): event is ClusterEventOfRaftType<'role'> =>
+  isRaftEventOfType(event, 'role') && event.raft.role === 'leader';
+
+export const isCandidacy = (event: ClusterEvent): event is ClusterEventOfRaftType<'election'> =>
+  isRaftEventOfType(event, 'election') && !event.raft.preVote;
+
 export function findNewestRaftEvent<Type extends RaftEvent['type']>(
   { events }: Pick<ExplanationContext, 'events'>,
   type: Type,

@@ -107,7 +107,7 @@ function endOfLeadership(
   return [`${previous} This happened ${formatTimeBetween(end.time, candidacy.time)} before the election: ${description}.`];
 }
 
-function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
+export function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {
   if (event.kind === 'fault')
     return event.severity === 'warn' && !isClientFaultEvent(event) && event.text.split(/[^\w.-]+/).includes(leader);
   if (event.node !== leader) return false;

@@ -45,6 +45,8 @@ const MAX_PENDING_LINES = 256;
 export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyReason'> {
   /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
   readonly spoken?: boolean;
+  /** Answers a line that is not a command of the shell. Null leaves it to the shell. */
+  readonly answerLine?: (line: string) => readonly string[] | null;
 }
 
 export class ShellSession {
@@ -54,6 +56,7 @@ export class ShellSession {
   readonly #history: LineHistory;
   readonly #fixedContext: Pick<CommandContext, 'readOnlyReason' | 'clusterFlags'>;
   readonly #spoken: boolean;
+  readonly #answerLine: InteractiveShellOptions['answerLine'];
   readonly #ended = Promise.withResolvers<number>();
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
@@ -73,10 +76,11 @@ export class ShellSession {
     globals: GlobalCliOptions,
     driver: ClusterDriver,
     historyFile: string,
-    { spoken = false, ...limits }: InteractiveShellOptions = {},
+    { spoken = false, answerLine, ...limits }: InteractiveShellOptions = {},
   ) {
     this.#fixedContext = { ...limits, clusterFlags: globals.clusterFlags };
     this.#spoken = spoken;
+    this.#answerLine = answerLine;
     this.#io = io;
     this.#color = globals.color;
     this.#output = createOutputFormatSetting(globals);
@@ -205,7 +209,9 @@ export class ShellSession {
       this.#history.add(text);
       const word = text.trim();
       if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
+      const answer = this.#answerLine?.(word) ?? null;
       if (word === 'clear') this.#write('\x1b[H\x1b[2J');
+      else if (answer !== null) this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
       else if (!(await this.#execute(text)) && i < commands.length - 1) {
         this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
         break;

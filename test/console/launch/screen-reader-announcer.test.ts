@@ -65,7 +65,7 @@ describe('the spoken console', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('takes three sentences for a killed leader: expected, outcome, state', () => {
+  it('takes three sentences for a killed leader: expected, outcome, state; and offers the first election', () => {
     const start = fakeClusterStatus(3);
     const driver = new FakeDriver(start);
     const said: string[] = [];
@@ -101,6 +101,7 @@ describe('the spoken console', () => {
       expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/),
       expect.stringMatching(/^Outcome as predicted: n2 leads term 2 after 96 ms/),
       'n2 leads term 2. n1 is down (fault 1: kill n1). If n2 or n3 fails, writes stop.',
+      'To hear the election step by step, type P and press Enter.',
     ]);
     speaker.stop();
   });

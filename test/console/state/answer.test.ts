@@ -62,7 +62,7 @@ it('asks one side of a partition, and explains its answers', async () => {
   ).rejects.toThrow('Read-only');
 });
 
-it('makes a log conflict with the line that a refusal names, and offers to replay the election', async () => {
+it('makes a log conflict with the line that a refusal names, and offers to play the election', async () => {
   const cluster = await open();
   const line = 'at leader --isolate put x lost';
   await ask(cluster, 'isolate n5', 1_500);
@@ -75,7 +75,7 @@ it('makes a log conflict with the line that a refusal names, and offers to repla
   expect(cluster.driver.status().faults).toEqual([]);
   await cluster.press('escape');
   expect(await ask(cluster, `${line} --deadline 2s`, 2_500)).toMatch(/\(unknown\) n1 reaches 1 of 5 nodes/);
-  expect(await cluster.press('escape')).toMatch(/x=lost.*< replay.*H heal all/s);
+  expect(await cluster.press('escape')).toMatch(/x=lost.*P play election.*H heal all/s);
   await ask(cluster, 'heal', 1_500);
   expect(await ask(cluster, 'get x')).toContain('(nil)');
 });

@@ -33,9 +33,9 @@ it('draws writes, leaders and faults on one axis, with the gap of an outage', ()
   ]);
 });
 
-it('carries the cursor of time travel, and scrolls back to it', () => {
+it('carries the cursor of time travel, scrolls back to it, and shows nothing after it', () => {
   expect(draw(20_000)[3]).toContain('▲ -24 s');
-  expect(draw(31_000, 600_000)[0]).toMatch(/▆━━▼━━▆/);
+  expect(draw(31_000, 600_000)[0]).toMatch(/▆━━▼$/);
 });
 
 it('knows since when writes are stopped', () => {

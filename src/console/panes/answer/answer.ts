@@ -12,7 +12,7 @@ import type { State } from '../../state/state.ts';
 
 export const answerDock: Dock = { render, hints: () => [], onKey: () => null, update };
 
-/** An answer goes when it would mislead: its fault has ended, or a lesson has turned the page. */
+/** An answer goes when it would mislead: its fault has ended, a lesson has turned the page, or an election shows another step. */
 function update(state: State, message: Message, before: State): State {
   const { id, fault } = lastAnswer.get(state);
   if (id === null) return state;
@@ -21,7 +21,8 @@ function update(state: State, message: Message, before: State): State {
   if (message.type === 'finished' && message.id === id) return lastAnswer.set(state, { fault: injectedFaultId(message.result) });
   const hasFault = ({ live, status }: State): boolean => (live?.status ?? status).faults.some((each) => each.id === fault);
   const isOver = (hasFault(before) && !hasFault(state)) || state.lesson?.shown.page !== before.lesson?.shown.page;
-  return isOver ? lastAnswer.reset(state) : state;
+  const hasStepped = state.moment !== before.moment && state.moment?.election !== undefined;
+  return isOver || hasStepped ? lastAnswer.reset(state) : state;
 }
 
 function render(state: State, glyphs: Glyphs): readonly Row[] {

@@ -25,6 +25,7 @@ import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
+import { electionTrace } from './election-diagram.ts';
 import { trackFirstSteps } from './first-steps.ts';
 import { renderClusterOverview } from './overview.ts';
 
@@ -74,7 +75,8 @@ export const clusterView: View = {
   // The keys and entries follow the cluster, not each key press.
   load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
   update: (state, message) => {
-    if (message.type === 'data' || message.type === 'task-done') return trackFirstSteps(state);
+    if (message.type === 'trace') return electionTrace.set(state, { rows: message.trace?.rows ?? [] });
+    if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment') return trackFirstSteps(state);
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];
     return markKeys(
       state,

@@ -7,6 +7,7 @@ import { ownActionOf } from '../../actions/keys.ts';
 import { dim, type Row, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
+import { findPlayKey } from '../../state/playback.ts';
 import { countKeys } from '../../state/recent-keys.ts';
 import { slot } from '../../state/slot.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
@@ -17,7 +18,10 @@ interface Step {
   readonly isDone?: boolean;
 }
 
-const experiment = slot<{ readonly phase: 'none' | 'begun' | 'killed' }>({ phase: 'none' });
+const experiment = slot<{ readonly phase: 'none' | 'begun' | 'killed'; readonly hasWatched: boolean }>({
+  phase: 'none',
+  hasWatched: false,
+});
 
 /** A user with more keys than this needs no guidance. */
 const MAX_KEYS = 3;
@@ -29,19 +33,20 @@ const MEANINGS: readonly Row[] = [
 ];
 
 export function trackFirstSteps(state: State): State {
-  if (state.moment !== null) return state;
+  const isWatching = state.moment?.election !== undefined && experiment.get(state).phase === 'killed';
+  if (state.moment !== null) return isWatching ? experiment.set(state, { hasWatched: true }) : state;
   const [{ phase }, count, { faults }] = [experiment.get(state), countKeys(state), state.status];
   if (phase === 'none' && count !== 0) return state;
   const hasLeft = (count ?? 0) > MAX_KEYS || faults.length > 1 || faults.some(({ action }) => action.type !== 'kill');
   const isFinished = phase === 'killed' && faults.length === 0 && count !== 0;
   const reached = faults.length === 0 ? 'begun' : 'killed';
   const next = hasLeft || isFinished ? 'none' : reached;
-  return next === phase ? state : experiment.set(state, { phase: next });
+  return next === phase ? state : experiment.reset(state, { phase: next });
 }
 
 function listSteps(state: State): readonly Step[] {
   const { keymap, capabilities, status } = state;
-  const [{ phase }, isEmpty] = [experiment.get(state), countKeys(state) === 0];
+  const [{ phase, hasWatched }, isEmpty] = [experiment.get(state), countKeys(state) === 0];
   const isGuided =
     state.lesson !== null || state.narration !== null || state.torture !== null || capabilities.has('virtual-time');
   if (phase === 'none' || isGuided || state.replay || state.moment !== null || state.traffic.isRunning) return [];
@@ -60,8 +65,10 @@ function listSteps(state: State): readonly Step[] {
     // The cursor is still on the dead node, so the key for why would not explain the election.
     const hasAsked = state.transcript.some(({ line }) => ['why leader', `why ${status.leader}`].includes(line.trim()));
     const ask = { text: 'Ask who won', keys: `${key('command')}why leader`, isDone: hasAsked };
+    const playKey = findPlayKey(state);
+    const play = playKey === null ? [] : [{ text: 'Play the election', keys: playKey, isDone: hasWatched }];
     const canElect = kill.isDone && status.nodes.length > 2;
-    return [write, choose, kill, ...(canElect ? [ask] : []), { text: 'Bring it back', keys: key('undo') }];
+    return [write, choose, kill, ...(canElect ? [...play, ask] : []), { text: 'Bring it back', keys: key('undo') }];
   }
   if (!isEmpty) return [];
   const looks = [

@@ -1,4 +1,5 @@
-/** Draws the first view: the nodes, their logs, the timeline, plots, and keys beside events. */
+/** Draws the first view: the nodes, their logs, the timeline, plots, and keys beside the last election and events. */
+
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { type Area, shareHeight, sizeClass } from '../../drawing/layout.ts';
@@ -8,9 +9,10 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { shownAnswer } from '../../state/answer.ts';
 import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
+import { canPlayElections } from '../../state/playback.ts';
 import { normalLagOf } from '../../state/rate.ts';
 import type { State } from '../../state/state.ts';
-import { beside, framePanel, joinFrames } from '../../widgets/box.ts';
+import { beside, blanks, framePanel, joinFrames } from '../../widgets/box.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
 import {
   drawEventsPanel,
@@ -27,7 +29,9 @@ import { drawNodes, measureNodes } from '../../widgets/node-cards.ts';
 import { renderNodeDetails } from '../../widgets/node-details.ts';
 import { drawPlotPanels, measurePlots } from '../../widgets/plots.ts';
 import { renderDatabases } from './databases.ts';
+import { drawElectionPanel } from './election-diagram.ts';
 import { drawFirstSteps } from './first-steps.ts';
+import { drawMinorityHint } from './minority-hint.ts';
 import { drawPrograms, PROGRAMS_ROWS } from './programs.ts';
 
 type Rows = readonly Row[];
@@ -37,6 +41,9 @@ const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;
 const MIN_EVENTS_CELLS = 36;
+/** A large terminal shows the last election between the keys and the events. */
+const ELECTION = { cells: 68, leastRows: 12, keysCells: 48 };
+const LOG_TITLE_CELLS = 10;
 /** A frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
 
@@ -55,9 +62,21 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
   const area = { width: width - side, height };
   const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
-  const { cards, findings, problems, logs, time, rest } = shareRows(state, area, fold, glyphs);
-  const upper = [...drawCards(state, { ...area, height: cards }, glyphs), ...framePanel(problems, area.width, findings, glyphs)];
-  const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs);
+  const hint = drawMinorityHint(state);
+  // Only a large screen has a row for the hint. On others it stands in the next line, which is the title of the logs.
+  const hintRows = hint.length > 0 && side > 0 ? [[blanks(area.width - rowWidth(hint) - 1), ...hint]] : [];
+  const { cards, findings, problems, logs, time, rest } = shareRows(
+    state,
+    { ...area, height: height - hintRows.length },
+    fold,
+    glyphs,
+  );
+  const upper = [
+    ...drawCards(state, { ...area, height: cards }, glyphs),
+    ...hintRows,
+    ...framePanel(problems, area.width, findings, glyphs),
+  ];
+  const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs, hintRows.length === 0 ? hint : []);
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
@@ -125,11 +144,20 @@ function shareRows(state: State, { width, height }: Area, fold: LogFold | null, 
 
 function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   const { status, now, nodeCursor: cursor, marked, roundTrips } = state;
-  const scene = { status, glyphs, now, cursor, marked, roundTrips, shown: visibleNodes(state) };
+  const scene = {
+    status,
+    glyphs,
+    now,
+    cursor,
+    marked,
+    roundTrips,
+    shown: visibleNodes(state),
+    steps: state.moment?.election?.steps,
+  };
   return fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, height), height);
 }
 
-function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Area, glyphs: Glyphs): Rows {
+function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Area, glyphs: Glyphs, hint: Row = []): Rows {
   if (!doesClusterReportLogEntries(state.status))
     return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
   const inner = { width: width - 2, height: height - 2 };
@@ -137,7 +165,10 @@ function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Are
   const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
   const usual = fold === null ? drawLogLegend() : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
   const rows = fold === null ? drawLogs(state, inner, glyphs) : drawFoldedLogs(state, fold.node, inner, glyphs);
-  return framePanel([panelTitle('LOG', inner.width, glyphs, remark.length > 0 ? remark : usual), ...rows], width, height, glyphs);
+  const hints = hint.length === 0 ? [] : [[...usual, blanks(3), ...hint], hint, hint.slice(1)];
+  const fitting = hints.find((row) => rowWidth(row) <= inner.width - LOG_TITLE_CELLS) ?? [];
+  const shown = [remark, fitting].find((row) => row.length > 0) ?? usual;
+  return framePanel([panelTitle('LOG', inner.width, glyphs, shown), ...rows], width, height, glyphs);
 }
 
 function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
@@ -157,6 +188,15 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
   if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) return drawEventsPanel(state, { width, height }, glyphs);
   const forSteps = Math.min(width - MIN_EVENTS_CELLS, Math.max(0, ...panel.steps.map(rowWidth)) + 3);
   const keys = Math.max(Math.floor(width * 0.4), isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps);
+  const narrowKeys = Math.max(ELECTION.keysCells, isSplit ? measureKeysPanel(panel) + 14 : forSteps);
+  const hasRoom =
+    sizeClass(state.size) === 'L' && height >= ELECTION.leastRows && width - narrowKeys - ELECTION.cells >= MIN_EVENTS_CELLS;
+  if (hasRoom && canPlayElections(state))
+    return beside([
+      drawKeysPanel(state, panel, { width: narrowKeys, height }, glyphs),
+      drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
+      drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
+    ]);
   if (width - keys < MIN_EVENTS_CELLS) return drawKeysPanel(state, panel, { width, height }, glyphs);
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),

@@ -25,7 +25,8 @@ const COLON_PREFERENCE: HelpEntry = {
 export function listHelp(state: State, filter: string, palette = false): readonly HelpEntry[] {
   const wanted = filter.trim().toLowerCase();
   const isSheet = !palette && wanted === '';
-  const keys = activeBindings(state).map(({ views, keys: names, summary, action }): HelpEntry => {
+  const bindings = activeBindings(state).filter((each) => each.isAvailable?.(state) !== false);
+  const keys = bindings.map(({ views, keys: names, summary, action }): HelpEntry => {
     const [{ group, label }, left] = [labelAction(state, action), names.map(keyLabel).join(' ')];
     const scope = views === null ? 'everywhere' : 'in this view';
     return {

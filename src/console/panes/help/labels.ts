@@ -80,6 +80,7 @@ const GROUPS: Readonly<Record<string, Labels>> = {
     freeze: 'pause the view',
     'event-back': 'previous event',
     'event-on': 'next event',
+    'play-election': 'play election',
     'election-back': 'earlier election',
     'election-on': 'later election',
     'time-back': 'a second back',

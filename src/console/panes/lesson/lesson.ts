@@ -19,14 +19,17 @@ const labelsOf =
   (letter: string): string =>
     keyLabel(lessonKey(state, letter));
 
+/** The steps of an election take the lesson's place, and the lesson waits. */
+const isCovered = ({ moment }: State): boolean => moment?.election !== undefined;
+
 export const lessonDock: Dock = {
   render: (state, glyphs) =>
-    state.lesson === null
+    state.lesson === null || isCovered(state)
       ? []
       : renderLessonPane(state.lesson, state.size.columns, bodyRows(state.size), glyphs, labelsOf(state)),
   onKey,
   hints: (state) => {
-    if (state.lesson === null) return [];
+    if (state.lesson === null || isCovered(state)) return [];
     const { kind, past, language, choices, exercise } = state.lesson.shown;
     return lessonKeys(kind, past || isQuestionHidden(state.lesson), choices.length, labelsOf(state), exercise !== undefined).map(
       ({ key, hint }) => [key, hint[language]],
@@ -62,7 +65,7 @@ const withTyped = (state: State, lesson: LessonState, typed: string): State => (
 
 function onKey(state: State, pressed: string): State | null {
   const { lesson } = state;
-  if (lesson === null) return null;
+  if (lesson === null || isCovered(state)) return null;
   const letter = LESSON_LETTERS.find((each) => lessonKey(state, each) === pressed);
   if (letter === undefined && LESSON_LETTERS.includes(pressed)) return null;
   const name = letter ?? pressed;

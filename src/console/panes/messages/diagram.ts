@@ -9,6 +9,7 @@ import { clickable, dim, fitRow, highlight, type Row, type Span, span, textRow }
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { State } from '../../state/state.ts';
 import { drawBox, firstFitting } from '../../widgets/box.ts';
+import { drawArrow, drawEmptyLanes, drawMark, hasArrow, type Lanes } from '../../widgets/lanes.ts';
 import { termStyle } from '../../widgets/node-state.ts';
 import type { TraceLine } from './lines.ts';
 import { describeFold, formatTraceTime } from './text.ts';
@@ -25,13 +26,8 @@ const MIN_TEXT_CELLS = MESSAGE_CELLS + OUTCOME_CELLS;
 
 type RoleRow = Extract<TraceRow, { readonly type: 'role' }>;
 
-interface Layout {
-  /** The node of each lane. */
-  readonly ids: readonly string[];
-  /** Cells from one lane to the next. */
-  readonly pitch: number;
+interface Layout extends Lanes {
   readonly textCells: number;
-  readonly glyphs: Glyphs;
 }
 
 /** With `cursor` past the last line, it shows the newest lines and marks none. */
@@ -66,13 +62,14 @@ export function drawDiagram(
 
 /** Returns one span for each cell, with the line's arrow or mark on top of the lanes. */
 function drawLanes(line: TraceLine, layout: Layout): Row {
-  const { ids, pitch, glyphs } = layout;
-  const lane = line.type === 'fold' ? ':' : glyphs.vertical;
-  const lanes = Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? lane : ' '));
+  const lanes = drawEmptyLanes(layout, line.type === 'fold' ? ':' : layout.glyphs.vertical);
   if (line.type !== 'row') return lanes;
   const { row } = line;
-  if (row.type === 'role' && ids.includes(row.node)) lanes[ids.indexOf(row.node) * pitch] = markOf(row, glyphs);
-  if (row.type === 'message' && hasArrow(row, layout)) drawArrow(lanes, row, layout);
+  if (row.type === 'role') drawMark(lanes, row.node, markOf(row, layout.glyphs), layout);
+  if (row.type === 'message') {
+    const { from, to, fields } = row.message;
+    drawArrow(lanes, { from, to, style: termStyle(Number(fields['term']) || 0), fate: row.end?.type ?? 'in flight' }, layout);
+  }
   return lanes;
 }
 
@@ -80,21 +77,6 @@ function markOf({ role }: RoleRow, glyphs: Glyphs): Span {
   if (role === 'leader') return span(glyphs.leader, 'leader');
   if (role === 'down') return span(glyphs.down, 'warn');
   return span(role.endsWith('candidate') ? glyphs.candidate : glyphs.follower, 'warn');
-}
-
-function hasArrow({ message: { from, to } }: MessageRow, { ids }: Layout): boolean {
-  return from !== to && ids.includes(from) && ids.includes(to);
-}
-
-function drawArrow(lanes: Span[], { message, end }: MessageRow, { ids, pitch, glyphs }: Layout): void {
-  const [from, to] = [ids.indexOf(message.from) * pitch, ids.indexOf(message.to) * pitch];
-  const style = termStyle(Number(message.fields['term']) || 0);
-  const direction = Math.sign(to - from);
-  const shaft = span(end === null ? glyphs.absent : glyphs.horizontal, style);
-  const head = span(direction > 0 ? '>' : '<', style);
-  lanes.fill(shaft, Math.min(from, to) + 1, Math.max(from, to));
-  lanes[from] = span(glyphs.linkOk, style);
-  lanes[to - direction] = end?.type === 'dropped' ? span(glyphs.down, 'bad') : head;
 }
 
 /** Returns the text beside the lanes. */
@@ -121,7 +103,7 @@ function describeMessage(row: MessageRow, layout: Layout): Row {
   const { message } = row;
   const { textCells, glyphs } = layout;
   const { word, tone } = outcomeOf(row);
-  const ends = hasArrow(row, layout) ? '' : `${message.from}>${message.to} `;
+  const ends = hasArrow(message, layout) ? '' : `${message.from}>${message.to} `;
   const usual = clamp(textCells - OUTCOME_CELLS, MESSAGE_CELLS, FULL_MESSAGE_CELLS);
   const cells = Math.max(8, Math.min(usual, textCells - Math.max(12, word.length) - 1));
   const texts = summarizeMessage(message);

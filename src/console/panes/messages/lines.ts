@@ -5,12 +5,12 @@ import {
   EMPTY_MESSAGE_TRACE,
   type MessageRow,
   type MessageTrace,
-  rowsAt,
   type TraceRow,
 } from '../../../ops/cluster/trace/message-log.ts';
 import { changesLog, outcomeOf, rpcNameOf } from '../../../ops/explain/why-message.ts';
 import { filterOf, matchesWords } from '../../state/filter.ts';
 import { memoize } from '../../state/memoize.ts';
+import { listRowsAt } from '../../state/past-messages.ts';
 import { slot } from '../../state/slot.ts';
 import type { State } from '../../state/state.ts';
 
@@ -46,7 +46,7 @@ const buildLines = memoize(
     const flying = new Set<number | undefined>(flights.map(({ id }) => id));
     const lines: TraceLine[] = [];
     let fold: MessageRow[] | null = null;
-    for (const row of moment === null ? all : rowsAt(all, moment.wall + 1)) {
+    for (const row of moment === null ? all : listRowsAt(all, moment)) {
       if (row.type === 'message' && flying.has(row.message.id)) continue;
       if (filter !== '' && !matchesWords(searchText(row), filter)) continue;
       const line = { key: `row ${row.id}`, time: row.time };

@@ -1,4 +1,4 @@
-/** Below every view: the goal of an exercise, or the narration of a scenario. */
+/** Below every view: the step of an election, the goal of an exercise, or the narration of a scenario. */
 
 import type { GoalStatus } from '../../../ops/cluster/trace/debugger.ts';
 import { paragraph } from '../../drawing/panel.ts';
@@ -9,6 +9,7 @@ import type { Dock } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { notify, type State } from '../../state/state.ts';
 import { drawBox } from '../../widgets/box.ts';
+import { drawElectionDock } from './election-dock.ts';
 
 /** The number of goals that were reached when the hint was opened. It closes with the next goal. */
 const hint = slot<{ readonly at: number | null }>({ at: null });
@@ -38,7 +39,8 @@ function describeGoal(state: State, { reached, count, text, conclusion, problem,
 
 export const narrationDock: Dock = {
   render: (state, glyphs) => {
-    const { debug, narration, size } = state;
+    const { debug, moment, narration, size } = state;
+    if (moment?.election !== undefined) return drawElectionDock(state, moment.election, glyphs);
     const box = (title: string, texts: readonly Text[], remark: Row = []): readonly Row[] => {
       const all = texts.flatMap(([text, style]) => paragraph(text, size.columns - 2, style, glyphs));
       const height = Math.min(Math.max(size.columns < 120 ? 2 : 1, all.length), Math.floor(size.rows / 4));

@@ -33,7 +33,7 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   const lines = listTraceLines(state);
   const cursor = cursorOf(state, lines);
   const past = lines.filter(({ type }) => type !== 'flight');
-  const scene = { status, glyphs, now: state.now, cursor: state.nodeCursor };
+  const scene = { status, glyphs, now: state.now, cursor: state.nodeCursor, steps: state.moment?.election?.steps };
   const { most } = measureNodes(status, width);
   const cards = height >= CARDS_HEIGHT && most + status.nodes.length < height / 2 ? drawNodes(scene, width, most) : [];
   const least = debug === null && state.lesson === null ? LEAST_HEIGHT : 2;

@@ -142,6 +142,11 @@ export class ClusterRecording {
     return this.#first + Math.max(0, found);
   }
 
+  /** Null if the recording does not hold that frame. */
+  timeOf(frame: number): number | null {
+    return this.#frames[frame - this.#first]?.time ?? null;
+  }
+
   /** Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest remaining status. */
   statusAt(frame: number): ClusterStatus {
     const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));

@@ -132,7 +132,7 @@ function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
  * Returns the leader with the highest term: a replaced leader may still report itself, with an older term. If this
  * program cannot reach the leader, its followers name it.
  */
-function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
+export function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
   let leader: ObservedNode | null = null;
   for (const node of nodes) {
     if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader') continue;
@@ -153,7 +153,7 @@ function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
 }
 
 /** Each life of a cluster counts its own terms, so nodes of another life than the leader's are left out. */
-function termOf(nodes: readonly ObservedNode[], leader: NodeId | null): Term {
+export function termOf(nodes: readonly ObservedNode[], leader: NodeId | null): Term {
   const life = nodes.find(({ id }) => id === leader)?.status?.life;
   const comparable = life === undefined ? nodes : nodes.filter(({ status }) => (status?.life ?? life) === life);
   return asTerm(Math.max(0, ...comparable.map((node) => node.status?.term ?? 0)));

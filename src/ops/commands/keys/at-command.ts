@@ -9,7 +9,7 @@ export const AT_COMMAND = defineCommand({
   name: 'at',
   group: 'shell',
   surfaces: ['shell'],
-  summary: 'Send a key command to this node, once. The node does not forward it.',
+  summary: 'Send a key command to one node, such as one in a minority, which does not forward it.',
   params: [
     { name: 'node', kind: 'node', summary: 'the node', required: true },
     { name: 'command', kind: 'text', summary: 'a key command, such as put, get or del', required: true, rest: true },

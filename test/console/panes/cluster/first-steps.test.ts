@@ -21,9 +21,9 @@ it.each([
   await cluster.press('f');
   await cluster.pass(1_000);
   await cluster.press('k');
-  expect(await cluster.pass(2_000)).toMatch(/4\/5 up.*4\. Ask who won +:why leader/s);
+  expect(await cluster.pass(2_000)).toMatch(/4\/5 up.*4\. Play the election +P/s);
   await cluster.type('why leader');
-  expect(await cluster.press('escape')).toMatch(/5\. Bring it back +u/);
+  expect(await cluster.press('escape')).toMatch(/6\. Bring it back +u/);
   await cluster.press('u');
   expect(await cluster.pass(2_000)).not.toMatch(/│ \d\. /);
 });

@@ -34,7 +34,7 @@ class Bench {
       redraw: () => {},
       take: () => {},
       openEditor: () => Promise.resolve({ text: '' }),
-      clock: { now: () => this.state.now, wall: () => FAKE_NOW },
+      clock: { now: () => this.state.now, wall: () => FAKE_NOW, after: () => () => {} },
       copy: () => {},
       playScenario: () => Promise.resolve(''),
       lesson: () => {},

@@ -1,0 +1,148 @@
+/** Restores the cluster at any point of a recording: the last status before that point, taken forward by the events up to it. */
+
+import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
+import { CLOCK_TOLERANCE_MS, orderByCause, type TimedEvent, termAt } from '../../ops/explain/causal-order.ts';
+import { type Election, listElections } from '../../ops/explain/elections.ts';
+import { isHealEvent, isVictory } from '../../ops/explain/explanation-context.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { applyRaftEvents, beforeFirstElection, showsEvent, withFirstEntry } from '../../ops/explain/status-at-step.ts';
+
+export interface Point {
+  readonly time: number;
+  /** The selected event; null between events. */
+  readonly event: ClusterEvent | null;
+}
+
+export type PastEvent = RecordedClusterEvent & TimedEvent;
+
+/** No more events than these lie between a point and the statuses around it. */
+export const NEAR_EVENTS = 400;
+/** A status and the events that led to it are recorded within this many frames of each other. */
+const NEAR_FRAMES = 8;
+
+/** It holds the events that the recording had when it was created. */
+export class RecordedPast {
+  /** Ordered by cause. */
+  readonly events: readonly PastEvent[];
+  readonly elections: readonly Election[];
+  readonly #recording: ClusterRecording;
+  readonly #counts: ReadonlyMap<ClusterEvent, number>;
+  readonly #statuses = new Map<number, ClusterStatus>();
+
+  constructor(recording: ClusterRecording) {
+    this.#recording = recording;
+    // A node's clock may be ahead, but no event happens after it is recorded.
+    this.events = orderByCause(
+      recording.events().map((each) => ({ ...each, time: Math.min(each.event.time, recording.timeOf(each.frame) ?? 0) })),
+    );
+    this.#counts = new Map(this.events.map(({ event }, i) => [event, i + 1]));
+    this.elections = listElections(this.events.map(({ event }) => event));
+  }
+
+  /** The number of events up to a point. */
+  countUntil({ time, event }: Point): number {
+    return (event && this.#counts.get(event)) ?? this.events.findLastIndex((each) => each.time <= time) + 1;
+  }
+
+  find(event: ClusterEvent | null): PastEvent | undefined {
+    return event === null ? undefined : this.events[(this.#counts.get(event) ?? 0) - 1];
+  }
+
+  /** A console opens after the first election, but the state before that one is known: all logs were empty. */
+  isFirstElection({ former, events, victory }: Election): boolean {
+    if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0) return false;
+    const { nodes, faults } = this.recordedAt(this.#recording.frameAt(0));
+    const hasRun = nodes.every(
+      ({ status }) =>
+        status?.term === victory.raft.term &&
+        (status.wallTime ?? 0) - (status.uptimeMs ?? 0) <= victory.time + CLOCK_TOLERANCE_MS,
+    );
+    return hasRun && faults.length === 0;
+  }
+
+  /** The newest frame whose status shows nothing after the point. It is before the first frame if there is none. */
+  findFrame(point: Point): number {
+    const count = this.countUntil(point);
+    const own = this.find(point.event);
+    // An event that changes no node, such as a command, is shown with the status that was recorded with it.
+    let frame = own !== undefined && changesNodes(own) ? this.#frameBefore(own) : (own?.frame ?? this.#frameAt(point.time));
+    const later = this.events.slice(count, count + NEAR_EVENTS).filter(changesNodes);
+    for (const each of later) if (each.frame <= frame + NEAR_FRAMES) frame = Math.min(frame, this.#frameBefore(each));
+    const near = [own ?? [], later].flat().filter((each) => each.frame <= frame + NEAR_FRAMES);
+    const isAhead = (at: number): boolean =>
+      this.#recording.timeOf(at) !== null && near.some(({ event }) => showsEvent(this.recordedAt(at), event));
+    for (const least = frame - NEAR_FRAMES; frame > least && isAhead(frame); ) frame -= 1;
+    return frame;
+  }
+
+  statusAt(point: Point, frame: number = this.findFrame(point)): ClusterStatus {
+    const count = this.countUntil(point);
+    const past = this.events.slice(Math.max(0, count - NEAR_EVENTS), count);
+    const [first] = this.elections;
+    const isBlank = this.#recording.timeOf(frame) === null && first !== undefined && this.isFirstElection(first);
+    let status = isBlank ? beforeFirstElection(this.recordedAt(frame), point.time) : this.recordedAt(frame);
+    // The events of processes and faults are only text, so their effect is read from their own frame.
+    for (const { event, frame: own } of isBlank ? [] : past.filter((each) => each.frame > frame)) {
+      if (event.kind === 'process') status = withProcess(status, this.recordedAt(own), event);
+      else if (event.kind === 'fault') status = withFault(status, this.recordedAt(own), event);
+    }
+    const advanced = applyRaftEvents(
+      status,
+      past.map(({ event }) => event),
+      (event, { wallTime }) =>
+        isBlank || (this.find(event)?.frame ?? 0) > frame || event.time >= (wallTime ?? Number.POSITIVE_INFINITY),
+    );
+    return this.#withFirstEntry(
+      advanced,
+      past.findLast(({ event }) => isVictory(event)),
+    );
+  }
+
+  recordedAt(frame: number): ClusterStatus {
+    if (this.#recording.timeOf(frame) === null) return this.#recording.statusAt(frame);
+    if (this.#statuses.size > 4 * NEAR_FRAMES) this.#statuses.clear();
+    const status = this.#statuses.get(frame) ?? this.#recording.statusAt(frame);
+    this.#statuses.set(frame, status);
+    return status;
+  }
+
+  #withFirstEntry(cluster: ClusterStatus, victory: PastEvent | undefined): ClusterStatus {
+    const leader = findLeaderNode(cluster);
+    if (leader?.status == null || victory === undefined || leader.status.lastTerm === leader.status.term) return cluster;
+    for (let frame = victory.frame; frame < victory.frame + NEAR_FRAMES; frame += 1) {
+      const later = this.recordedAt(frame).nodes.find(({ id }) => id === leader.id)?.status;
+      if (later?.lastTerm !== leader.status.term) continue;
+      const status = withFirstEntry(leader.status, later);
+      return { ...cluster, nodes: cluster.nodes.map((node) => (node === leader ? { ...node, status } : node)) };
+    }
+    return cluster;
+  }
+
+  #frameAt(time: number): number {
+    return this.#recording.frameAt(time) - Number(time < (this.#recording.span?.from ?? 0));
+  }
+
+  #frameBefore({ frame, time }: PastEvent): number {
+    return Math.min(frame - 1, this.#frameAt(time));
+  }
+}
+
+const changesNodes = ({ event: { kind, raft, fault } }: PastEvent): boolean =>
+  kind === 'process' || (kind === 'fault' && fault !== null) || (raft !== undefined && kind !== 'log');
+
+function withProcess(status: ClusterStatus, later: ClusterStatus, { node: id }: ClusterEvent): ClusterStatus {
+  const next = later.nodes.find((node) => node.id === id);
+  const nodes = status.nodes.map((node) => {
+    if (node.id !== next?.id) return node;
+    const isNew = next.pid !== null && next.pid !== node.pid;
+    return { ...next, status: isNew ? null : node.status, seenAt: isNew ? null : node.seenAt };
+  });
+  return { ...status, nodes };
+}
+
+function withFault(status: ClusterStatus, later: ClusterStatus, event: ClusterEvent): ClusterStatus {
+  const others = status.faults.filter(({ id }) => id !== event.fault);
+  const added = isHealEvent(event) ? [] : later.faults.filter(({ id }) => id === event.fault);
+  return { ...status, faults: [...others, ...added], ...(isHealEvent(event) && { endedFaults: later.endedFaults ?? [] }) };
+}

@@ -1,0 +1,219 @@
+/** What the screen shows of the elections of real nodes, and what the keys do there. */
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describeLastElection } from '../../src/console/launch/spoken-election.ts';
+import { listTraceLines } from '../../src/console/panes/messages/lines.ts';
+import { recentKeys } from '../../src/console/state/recent-keys.ts';
+import { RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
+import type { State } from '../../src/console/state/state.ts';
+import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
+import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
+import type { ConsoleSession } from '../support/console-session.ts';
+import { consoleState, press, promptOf, screenText } from '../support/console-state.ts';
+import { expectGolden, expectScreen } from '../support/golden.ts';
+import { loadElections, watchElections } from '../support/recorded-elections.ts';
+
+const zone = process.env['TZ'];
+beforeAll(() => {
+  process.env['TZ'] = 'UTC';
+});
+afterAll(() => {
+  if (zone === undefined) delete process.env['TZ'];
+  else process.env['TZ'] = zone;
+});
+
+const LARGE = { columns: 200, rows: 60 };
+const afterKill = (changes: Partial<State> = {}): ConsoleSession => watchElections(changes, 'kill leader');
+const stepOf = ({ state }: ConsoleSession): number | undefined => state.moment?.election?.steps.length;
+
+async function stepTo(session: ConsoleSession, text: string): Promise<string> {
+  const isThere = (): boolean => session.state.moment?.election?.steps.at(-1)?.text.includes(text) === true;
+  if (session.state.moment === null) await session.press('<');
+  while (!isThere() && stepOf(session) !== undefined) await session.press('.');
+  expect(isThere()).toBe(true);
+  return session.text;
+}
+
+/** The status of a cluster of etcd has no tails of the logs. */
+const onEtcd = (state: State): State => ({
+  ...state,
+  status: {
+    ...state.status,
+    nodes: state.status.nodes.map((node) => ({
+      ...node,
+      status: node.status && { ...node.status, tail: { first: 0 as never, terms: [] } },
+    })),
+  },
+});
+
+it('has a sentence for each step of the first election, a kill, a cut, a transfer and a minority', () => {
+  const navigator = new RecordingNavigator(loadElections());
+  while (navigator.go('election-back') !== null);
+  const elections: string[] = [];
+  for (let moment = navigator.go('here'); moment?.election !== undefined; moment = navigator.go('election-on')) {
+    for (let left = moment.election.of - 1; left > 0; left -= 1) moment = navigator.go('play');
+    elections.push(moment?.election?.steps.map(({ text }) => text).join('\n') ?? '');
+  }
+  expectGolden(elections.join('\n\n'), 'election-sentences');
+});
+
+describe('P', () => {
+  it('is offered after an election, plays it to its end, and says how to return', async () => {
+    const session = afterKill();
+    expect(session.text).toContain('P play election');
+    expect(await session.press('P')).toContain('The leader n5 is killed');
+    const of = session.state.moment?.election?.of ?? 0;
+    for (let step = 2; step <= of; step += 1) {
+      expect(session.text).toMatch(/WRITES STOPPED.*PAST/);
+      expect(await session.expireTimers()).toContain(`PAST  ELECTION, STEP ${step} OF ${of}`);
+    }
+    expect(await session.expireTimers()).toMatch(/n2 leads term 2[\s\S]*Esc returns to the present/);
+    expect(await session.press('escape')).toContain('LIVE');
+    expect(await session.expireTimers()).toContain('LIVE');
+  });
+
+  it.each([
+    [',', 1],
+    ['.', 3],
+    ['P', 2],
+  ])('stops for %s, and continues from there', async (key, step) => {
+    const session = afterKill();
+    await session.press('P');
+    await session.expireTimers();
+    await session.press(key);
+    await session.expireTimers();
+    expect(stepOf(session)).toBe(step);
+    await session.press('P');
+    await session.expireTimers();
+    expect(stepOf(session)).toBe(step + 2);
+  });
+
+  it('waits while the user types a command that begins with it', async () => {
+    const session = afterKill();
+    await session.pressApart(100, ['PUT x 1']);
+    expect([promptOf(session.state), session.state.moment]).toEqual(['PUT x 1', null]);
+    await session.press('escape', 'P');
+    await session.pressApart(100, ['PUT x 1']);
+    await session.expireTimers();
+    expect([promptOf(session.state), stepOf(session)]).toEqual(['PUT x 1', 1]);
+    await session.press('escape');
+    await session.expireTimers();
+    expect(stepOf(session)).toBe(2);
+  });
+
+  it('says that writes have stopped in the present', async () => {
+    const session = afterKill();
+    const { status, now, wall } = session.state;
+    expect(await session.press('P')).toContain('in the present, writes work');
+    const nodes = status.nodes.map((node) => (node.id === 'n1' ? node : { ...node, state: 'down' as const }));
+    const data = { status: { ...status, nodes, leader: null }, ownsNodes: true, events: [], dropped: 0, now, wall };
+    expect(await session.send({ type: 'data', ...data })).toContain('in the present, WRITES ARE STOPPED');
+  });
+
+  it('is a step of the first experiment', async () => {
+    const session = afterKill({ size: LARGE });
+    expect(await session.press('1')).toMatch(/Play the election +P/);
+    await session.press('P');
+    expect(await session.press('escape')).toMatch(/Play the election +✓/);
+  });
+
+  it('gives the dock back to a narration', async () => {
+    const session = afterKill({ narration: 'The scenario waits.' });
+    expect(await session.press('P')).not.toContain('The scenario waits.');
+    expect(await session.press('escape')).toContain('The scenario waits.');
+  });
+
+  it("leaves the key to the user's own binding", async () => {
+    const session = afterKill({ keymap: buildKeymap(new Map([['view-log', 'P']])).keymap });
+    expect(session.text).toContain('< last election');
+    await session.press('P');
+    expect(session.state).toMatchObject({ view: 'log', moment: null });
+  });
+
+  it('is not offered on etcd', () => {
+    const state = onEtcd(afterKill({ size: LARGE }).state);
+    expect(screenText(state)).not.toMatch(/P play|ELECTION/);
+    expect(screenText(press(state, ['?']).state)).not.toContain('play election');
+    expect(press(state, ['P'])).toMatchObject({
+      state: { flash: { text: expect.stringContaining('do not report their votes') } },
+      effects: [],
+    });
+  });
+});
+
+describe('a step', () => {
+  it.each([
+    [80, 24],
+    [120, 40],
+    [200, 60],
+  ])('is drawn at %ix%i', async (columns, rows) => {
+    expectScreen(await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2'), `played-election-${columns}x${rows}`);
+  });
+
+  it('shows neither the winner nor its term in any view before they exist', async () => {
+    const session = watchElections({ size: LARGE }, 'kill leader');
+    await stepTo(session, 'n1 votes for n2');
+    for (const view of '123567m')
+      expect(await session.press(view)).not.toMatch(/n2 leads|n2 won|n2 wins|LEADER|n2 leader|n2 T2|T2 no-op/);
+  });
+
+  it('has exactly the votes that have arrived among its messages', async () => {
+    const session = afterKill();
+    const replies = (): readonly string[] =>
+      listTraceLines(session.state).flatMap((line) => {
+        const message = line.type === 'row' && line.row.type === 'message' ? line.row.message : null;
+        return message?.kind === 'vote-reply' && message.to === 'n2' && message.fields['term'] === 2 ? message.from : [];
+      });
+    await stepTo(session, 'n3 votes for n2');
+    expect(replies()).toEqual(['n3']);
+    await stepTo(session, 'n1 votes for n2');
+    expect(replies().toSorted()).toEqual(['n1', 'n3', 'n4']);
+  });
+});
+
+it('draws the last election on a large terminal only', () => {
+  expectScreen(afterKill({ size: LARGE }).text, 'last-election-200x60');
+  expect(afterKill({ size: { columns: 169, rows: 60 } }).text).not.toContain('LAST ELECTION');
+});
+
+it('tells a screen reader the steps of the last election', () => {
+  const { status, events } = afterKill().state;
+  const lines = describeLastElection(recordedDriver(status, events.items));
+  expect(lines[1]).toMatch(/^Step 1 of \d+\. The leader n5 is killed/);
+  expect(lines.at(-1)).toContain('it is committed');
+  expect(describeLastElection(recordedDriver(status, []))).toEqual(['No election is recorded.']);
+});
+
+describe('the line that asks the minority', () => {
+  const withKeys = (size: State['size'], ...keys: readonly string[]): State => {
+    const { state } = watchElections({ size });
+    const nodes = state.status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, keys: keys.length } }));
+    const rows = keys.map((key) => ({ key, value: '1', modRevision: 1 }) as never);
+    return recentKeys.set({ ...state, status: { ...state.status, nodes } }, { rows });
+  };
+
+  it.each([{ columns: 80, rows: 24 }, LARGE])('names a node behind the wall and an unused key at $columns columns', (size) => {
+    expect(screenText(withKeys(size, 'color'))).toContain('type :at n4 put x 1');
+    expect(screenText(withKeys(size, 'x', 'x2'))).toContain('type :at n4 put x3 1');
+  });
+
+  it('avoids short names if the store has keys that the console has not read', () => {
+    const state = recentKeys.set(withKeys(LARGE, 'color', 'x'), { rows: [] });
+    expect(screenText(state)).toMatch(/:at n4 put try-\w{5} 1/);
+  });
+
+  it('is missing without a cut, on etcd, and where it could not be run', () => {
+    const state = withKeys(LARGE);
+    const limited = { ...state, status: { ...state.status, limitedToken: { name: 'app', rules: [] } as never } };
+    for (const each of [afterKill().state, onEtcd(state), { ...state, writable: false }, limited])
+      expect(screenText(each)).not.toContain(':at n');
+  });
+
+  it('is advised at the prompt, also if the user begins with @ and no colon', () => {
+    expect(promptOf(press(consoleState(), ['@n4 put b 1'], 100).state)).toBe('@n4 put b 1');
+  });
+
+  it('is found in the help by "minority"', () => {
+    expect(screenText(press(consoleState(), ['?', '/', 'minority']).state)).toContain(':at NODE');
+  });
+});
