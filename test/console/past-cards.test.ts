@@ -134,7 +134,7 @@ it.each(Object.entries(CASES))('shows nothing that came later after %s', async (
     const { recording, truths } = await recordElection(seed, conditions);
     const played = listMoments(new RecordingNavigator(recording), 'play', 'play');
     seen.splits += Number(played.at(-1)?.election?.steps.some(({ text }) => text.includes('are split')));
-    wrong.push(...checkSteps(played).map((text) => `seed ${seed}: ${text}`));
+    wrong.push(...[...checkSteps(played)].map((text) => `seed ${seed}: ${text}`));
     // The last step lies between events, so no truth was kept for it.
     for (const moment of [
       ...played.slice(0, -1),

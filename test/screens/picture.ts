@@ -13,13 +13,16 @@ const TITLE =
   'The console on five real nodes: traffic flows, the leader is killed, the election of another node is played step by step, the restarted node catches up, and in a partition a key has a different value on each side.';
 const COLUMNS = 112;
 const ROWS = 36;
-/** Each frame adds to the size of the file. */
-const FRAME_MS = 1_500;
+const FRAME_MS = 1_000;
+/** The length of an election varies, so other frames are left out until the file is this small. */
+const MAX_BYTES = 245_000;
 /** The keys and entries of a step are read after it is drawn. */
 const LOAD_MS = 500;
 
 class Recording {
   readonly frames: SvgFrame[] = [];
+  /** The steps of the election, and the end of each scene. */
+  readonly essential = new Set<SvgFrame | undefined>();
   readonly #screen: PtyScreen;
   readonly #startedAt = performance.now();
 
@@ -36,6 +39,7 @@ class Recording {
     const played = this.#screen.press(keys, (text) => wanted.test(text)).then(() => sleep(holdMs, true));
     do this.#addFrame(caption);
     while (!(await Promise.race([played, sleep(FRAME_MS, false)])));
+    this.essential.add(this.frames.at(-1));
   }
 
   /** Plays the last election, with one frame for each step. */
@@ -45,6 +49,7 @@ class Recording {
       await this.#screen.until((text) => text.includes(`STEP ${step} OF`));
       await sleep(LOAD_MS);
       this.#addFrame(caption);
+      this.essential.add(this.frames.at(-1));
     }
     await sleep(PLAY_STEP_MS);
     await this.#screen.press('\x1b', (text) => text.includes('LIVE'));
@@ -79,9 +84,15 @@ async function record(screen: PtyScreen): Promise<string> {
     /color +blue +╳ red/,
     4_000,
   );
-  const still = recording.frames.length - 1;
+  const still = recording.frames.at(-1) as SvgFrame;
   await recording.scene('Press H: the partition heals, and color is blue on all nodes.', 'H', /All nodes follow/, 3_000);
-  return animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, recording.frames, recording.elapsedMs + FRAME_MS, still);
+  const durationMs = recording.elapsedMs + FRAME_MS;
+  for (let stride = 1; stride <= recording.frames.length; stride += 1) {
+    const frames = recording.frames.filter((frame, i) => i % stride === 0 || recording.essential.has(frame));
+    const svg = animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, frames, durationMs, frames.indexOf(still));
+    if (Buffer.byteLength(svg) <= MAX_BYTES) return svg;
+  }
+  throw new Error('The election was too long for the picture. Record it again.');
 }
 
 const home = await mkdtemp(join(tmpdir(), 'raftkv-picture-'));
