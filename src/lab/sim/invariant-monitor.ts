@@ -181,8 +181,9 @@ export class SimInvariantMonitor {
     }
     if (this.features.mayWithholdHistory(status)) this.mayLoseHistory();
     const { appliedIndex, machine } = replica;
-    if (node.hasLittleMemory && machine.compactedBelow > Math.max(this.#reference.compactedBelow, this.#mayLackUpTo))
-      this.#trimmedUpTo = Math.max(this.#trimmedUpTo, machine.compactedBelow);
+    const { compactedBelow } = machine.history;
+    if (node.hasLittleMemory && compactedBelow > Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo))
+      this.#trimmedUpTo = Math.max(this.#trimmedUpTo, compactedBelow);
     this.#deletions.check(id, machine.history);
     assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
