@@ -19,8 +19,6 @@ interface ProcessLimit {
   readonly baseBytes: number;
 }
 
-/** Free memory may be too fragmented for new values. If the process still grows to this share of a limit, none counts as free. */
-const CRITICAL_SHARE = 0.95;
 /** A node that is short of memory collects garbage each time its data have shrunk by this share. */
 const COLLECT_SHARE = 0.05;
 /** The limit of a cgroup can change while the node runs, but reading it takes several files. */
@@ -117,8 +115,7 @@ export class MemoryLimitMonitor {
     const { limit, limitBytes, usedBytes } = use;
     const reusable = this.#reusable.get(limit) ?? new ReusableMemory();
     this.#reusable.set(limit, reusable);
-    const freeBytes = reusable.measure(usedBytes, bufferBytes * nodes);
-    if (usedBytes >= CRITICAL_SHARE * limitBytes) return use;
+    const freeBytes = reusable.measure(usedBytes, bufferBytes * nodes, limitBytes);
     const reserveBytes = nodes * this.#young.reserveBytes(limitBytes / nodes);
     return { ...use, usedBytes: Math.min(limitBytes, usedBytes - freeBytes + reserveBytes) };
   }

@@ -11,3 +11,14 @@ it.each([
   const free = expected.map((__, at) => memory.measure(usedAndBuffers[2 * at] ?? 0, usedAndBuffers[2 * at + 1] ?? 0));
   expect(free).toEqual(expected);
 });
+
+it.each([
+  [160, 192, 50],
+  [170, 192, 0],
+  [3_700, 4_000, 50],
+  [3_850, 4_000, 0],
+])('counts freed buffers only while a process of %d MiB keeps a margin below %d MiB', (used, limit, free) => {
+  const [memory, mib] = [new ReusableMemory(), 2 ** 20];
+  memory.measure(used * mib, 100 * mib, limit * mib);
+  expect(memory.measure(used * mib, 50 * mib, limit * mib)).toBe(free * mib);
+});
