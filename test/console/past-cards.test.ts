@@ -157,6 +157,27 @@ it.each(Object.entries(CASES))('shows nothing that came later after %s', async (
   if (conditions.delayMs !== undefined) expect(seen.splits).toBeGreaterThan(0);
 });
 
+it('draws the cards of restarted nodes whose election was over before their first status', async () => {
+  const { recording: watched } = await recordElection(2, { fault: 'kill' });
+  const events = watched.events();
+  const victory = events.findLast(({ event }) => isVictory(event)) ?? expect.fail();
+  const recording = new ClusterRecording();
+  for (let frame = 0; watched.timeOf(frame) !== null; frame += 1) {
+    const [status, time] = [watched.statusAt(frame), watched.timeOf(frame) ?? 0];
+    const isUnseen = frame >= 2 && frame <= victory.frame;
+    const nodes = status.nodes.map((node) => (isUnseen && node.state === 'up' ? { ...node, status: null, seenAt: null } : node));
+    const own = events.filter((each) => each.frame === frame).map(({ event }) => event);
+    recording.append({ ...status, nodes }, own, time, time);
+  }
+  const played = listMoments(new RecordingNavigator(recording), 'play', 'play');
+  const winnerAt = (moment: Moment) => cardsOf(moment).find(({ id }) => id === victory.event.node);
+  expect([...new Set(played.flatMap((moment) => winnerAt(moment)?.role ?? []))].slice(-3)).toEqual([
+    'pre-candidate',
+    'candidate',
+    'leader',
+  ]);
+});
+
 it('lets each winner of a recording of 0.9.0 lead exactly from its victory on', () => {
   const moments = listMoments(new RecordingNavigator(loadElections()), 'event-back', 'event-back');
   const wrong = moments.flatMap((moment) =>

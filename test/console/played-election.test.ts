@@ -76,6 +76,7 @@ describe('P', () => {
     [',', 1],
     ['.', 3],
     ['P', 2],
+    ['p', 2],
   ])('stops for %s, and continues from there', async (key, step) => {
     const session = afterKill();
     await session.press('P');
@@ -86,6 +87,16 @@ describe('P', () => {
     await session.press('P');
     await session.expireTimers();
     expect(stepOf(session)).toBe(step + 2);
+  });
+
+  it('plays the nearest election, also from a second before it', async () => {
+    const session = watchElections();
+    await session.press('<');
+    await session.press('<');
+    const beginning = session.state.moment?.wall;
+    await session.press('[');
+    await session.press('P');
+    expect(session.state.moment?.wall).toBe(beginning);
   });
 
   it('waits while the user types a command that begins with it', async () => {

@@ -32,6 +32,7 @@ const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 
 
 function freeze(state: State): State {
   if (state.debug !== null) return sendToDebugger(state, { type: 'run-or-pause' });
+  if (playback.get(state).isPlaying) return playback.reset(state);
   if (state.moment !== null && !state.replay) return returnToLive(state);
   return emit(state, { type: 'travel', move: state.replay ? 'end' : 'here' });
 }
@@ -87,7 +88,7 @@ export function showMoment(state: State, { moment, move, begins = null }: Messag
     const back = move.endsWith('back') || move === 'play';
     const since = back && begins !== null ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}` : '';
     const missing = `${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'}`;
-    return notify(playback.reset(state), `No ${move === 'play' ? 'election' : missing} is recorded${since}.`);
+    return notify(playback.reset(state), `No ${move === 'play' ? 'whole election' : missing} is recorded${since}.`);
   }
   const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
   const next = playback.set(state, { isPlaying: move === 'play' && hasNextStep(moment) });

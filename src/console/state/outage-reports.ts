@@ -19,7 +19,8 @@ export const shownPhases = memoize(
   ['metrics', 'moment', 'status'],
   ({ metrics: { phases }, moment, status }): readonly Phase[] => {
     if (moment === null) return phases;
-    const committedTerm = findCommittedTerm(status);
+    const hasStatus = status.nodes.some((node) => node.status !== null);
+    const committedTerm = hasStatus ? findCommittedTerm(status) : Number.POSITIVE_INFINITY;
     const later = phases.findIndex(({ at, term }) => at > moment.wall || term > committedTerm);
     const past = later < 0 ? phases : phases.slice(0, later);
     // The status of a moment may be older than an outage.

@@ -1,12 +1,18 @@
 /** Restores the cluster at any point of a recording: the last status before that point, taken forward by the events up to it. */
 
-import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
 import { CLOCK_TOLERANCE_MS, orderByCause, type TimedEvent, termAt } from '../../ops/explain/causal-order.ts';
 import { type Election, listElections } from '../../ops/explain/elections.ts';
 import { isHealEvent, isVictory } from '../../ops/explain/explanation-context.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
-import { applyRaftEvents, beforeFirstElection, showsEvent, withFirstEntry } from '../../ops/explain/status-at-step.ts';
+import {
+  afterRestart,
+  applyRaftEvents,
+  beforeFirstElection,
+  showsEvent,
+  withFirstEntry,
+} from '../../ops/explain/status-at-step.ts';
 
 export interface Point {
   readonly time: number;
@@ -20,6 +26,8 @@ export type PastEvent = RecordedClusterEvent & TimedEvent;
 export const NEAR_EVENTS = 400;
 /** A status and the events that led to it are recorded within this many frames of each other. */
 const NEAR_FRAMES = 8;
+/** The last status of a node that starts again is looked for in this many frames. */
+const START_FRAMES = 128;
 
 /** It holds the events that the recording had when it was created. */
 export class RecordedPast {
@@ -88,7 +96,7 @@ export class RecordedPast {
       else if (event.kind === 'fault') status = withFault(status, this.recordedAt(own), event);
     }
     const advanced = applyRaftEvents(
-      status,
+      { ...status, nodes: status.nodes.map((node) => this.#withStatus(node, frame, past)) },
       past.map(({ event }) => event),
       (event, { wallTime }) =>
         isBlank || (this.find(event)?.frame ?? 0) > frame || event.time >= (wallTime ?? Number.POSITIVE_INFINITY),
@@ -105,6 +113,18 @@ export class RecordedPast {
     const status = this.#statuses.get(frame) ?? this.#recording.statusAt(frame);
     this.#statuses.set(frame, status);
     return status;
+  }
+
+  /** A node that starts again can take part in an election before its first status arrives. */
+  #withStatus(node: ObservedNode, frame: number, past: readonly PastEvent[]): ObservedNode {
+    if (node.status !== null || node.state !== 'up') return node;
+    const newest = past.findLast(({ event }) => event.node === node.id || voterOf(event) === node.id);
+    if (newest?.event.raft === undefined || newest.frame <= frame) return node;
+    for (let at = frame; at > frame - START_FRAMES && this.#recording.timeOf(at) !== null; at -= 1) {
+      const last = this.recordedAt(at).nodes.find(({ id }) => id === node.id)?.status;
+      if (last != null) return { ...node, status: afterRestart(last), seenAt: newest.time };
+    }
+    return node;
   }
 
   #withFirstEntry(cluster: ClusterStatus, victory: PastEvent | undefined): ClusterStatus {
@@ -130,6 +150,8 @@ export class RecordedPast {
 
 const changesNodes = ({ event: { kind, raft, fault } }: PastEvent): boolean =>
   kind === 'process' || (kind === 'fault' && fault !== null) || (raft !== undefined && kind !== 'log');
+
+const voterOf = ({ raft }: ClusterEvent): string | null => (raft?.type === 'vote-received' ? raft.from : null);
 
 function withProcess(status: ClusterStatus, later: ClusterStatus, { node: id }: ClusterEvent): ClusterStatus {
   const next = later.nodes.find((node) => node.id === id);

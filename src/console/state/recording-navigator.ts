@@ -108,7 +108,10 @@ export class RecordingNavigator {
       case 'play': {
         if (from.tour !== undefined) return stepBy(from, 1) ?? stepBy(from, -from.tour.index);
         const playable = past.elections.filter(({ events }) => events.some(({ raft }) => raft?.type === 'election'));
-        return this.#findBeginning(playable.toReversed(), (point) => !isAfter(point)) ?? this.#findBeginning(playable, isAfter);
+        const earlier = this.#findBeginning(playable.toReversed(), (point) => !isAfter(point));
+        const later = this.#findBeginning(playable, isAfter);
+        const earlierEnd = earlier?.tour?.stops.at(-1)?.time ?? earlier?.time ?? Number.NEGATIVE_INFINITY;
+        return later !== null && later.time - from.time < from.time - earlierEnd ? later : earlier;
       }
       default: {
         const time = clamp(from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS), Math.min(span.from, from.time), span.to);

@@ -87,6 +87,9 @@ export function withFirstEntry(own: MemberStatus, later: MemberStatus): MemberSt
   return { ...own, lastIndex: asLogIndex(own.lastIndex + 1), lastTerm: own.term, tail };
 }
 
+/** A node that starts again has the term, the vote and the log that it had, and follows no leader. */
+export const afterRestart = (last: MemberStatus): MemberStatus => enter(last, 'follower', last.term, null);
+
 /** Before the first election, every node is a follower in term 0 and has an empty log. */
 export function beforeFirstElection(cluster: ClusterStatus, time: number): ClusterStatus {
   const [zero, term] = [asLogIndex(0), asTerm(0)];

@@ -29,7 +29,7 @@ function describeKeys(state: State): Row {
     return state.replay
       ? offer(keyFor(state.keymap, 'freeze'), 'goes to the end of the recording')
       : offer('Esc', 'returns to the present');
-  if (playback.get(state).isPlaying) return [dim('playing')];
+  if (playback.get(state).isPlaying) return [dim(state.overlay === null ? 'playing' : 'waiting')];
   const key = findPlayKey(state);
   return key === null ? offer(keyFor(state.keymap, 'event-on'), 'goes to the next step') : offer(key, 'plays from here');
 }
