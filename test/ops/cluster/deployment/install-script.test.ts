@@ -28,7 +28,7 @@ const PROGRAMS = {
   setpriv: '',
   chown: '',
   findmnt: 'exit 1',
-  node: 'case $2 in *log.last*) echo 7 ;; esac',
+  node: 'case $2 in *log.last*) echo 7 ;; *clusterId*) echo n1 of the cluster 1 ;; esac',
   systemctl: '[ $1 != is-active ] || $IS_RUNNING',
   install: `${STEP}; command -p install $(echo "$*" | sed 's/-[og] raftkv//g')`,
   mv: `while [ $# -gt 2 ] && [ -e "$1" ]; do eval "mv $1 \\\${$#}" || exit; shift; done; ${STEP}; command -p mv "$@"`,
@@ -75,7 +75,7 @@ function createMachine(isRunning: boolean) {
 // A case runs the script some thirty times, which starts over a thousand processes.
 describe.runIf(process.platform === 'linux')('install.sh', { timeout: 300_000 }, () => {
   it.each([
-    ['updates a running node', true, /^Updated.* Its settings apply after.*can-stop \S+ .* && sudo systemctl restart/s],
+    ['updates a running node', true, /^Updated.* Its settings apply after.*can-stop n1 --wait .* && sudo systemctl restart/s],
     ['installs restored data', false, /^Started/],
   ])('leaves whole files if the power fails while it %s, and finishes when it runs again', async (_, isRunning, success) => {
     const settings = SECRETS.map((name) => `etc/raftkv/${name}`);
