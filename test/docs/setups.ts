@@ -59,7 +59,7 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
       lines: ["sed -i 's|^ExecStart=[^ ]*|ExecStart=/opt/homebrew/bin/node|' prod/n4/raftkv.service"],
     },
     {
-      before: 'raftkv-tui can-stop n2',
+      before: 'raftkv-tui can-stop n2 --cluster',
       lines: [
         "raftkv-tui can-stop n3 --wait 1m --cluster ./prod && ssh host3 'sudo systemctl stop raftkv && sudo rm -r /etc/raftkv /var/lib/raftkv'",
       ],
