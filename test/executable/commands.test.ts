@@ -14,7 +14,7 @@ import { needs } from '../support/programs.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { EXECUTABLE } from './built-file.ts';
 
-const TOOLS = ['bash', 'diff', 'sh', 'sha256sum'];
+const TOOLS = ['env', 'bash', 'diff', 'sh', 'sha256sum'];
 
 const home = freshHome();
 const at = (path: string): string => join(home.path, path);
