@@ -51,6 +51,14 @@ describe('the order that revisions suggest', () => {
     expect(seen.liesExplained).toBeGreaterThan(runs / 40);
     expect(seen.liesRefused).toBeGreaterThan(runs / 8);
   }, 60_000);
+
+  // On a slow machine, the torture test's clients overlap so much that the full search gave up.
+  it('explains most crowded histories with transactions and many unknown outcomes', () => {
+    const options = { operations: 400, processes: 32, keys: 4, unknown: 0.15, ranges: true, unique: true, transactions: true };
+    const histories = Array.from({ length: 10 }, (_, at) => life(createSeededRandom(at + 1), { ...options, revisions: true }));
+    const explained = histories.filter((history) => splitByKeys(history).every(isLinearizableByRevision));
+    expect(explained.length).toBeGreaterThanOrEqual(8);
+  });
 });
 
 describe('a long chain of writes of unknown outcome', () => {
