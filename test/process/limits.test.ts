@@ -58,9 +58,11 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   const fill = async (): Promise<number> => {
     for (let count = 0; ; count += 8) {
       const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
-      const refusal = (await Promise.allSettled(puts)).find((put) => put.status === 'rejected');
+      const errors = (await Promise.allSettled(puts)).flatMap((put) => (put.status === 'rejected' ? [put.reason] : []));
+      // Near its limit, the node accepts a retry whenever a snapshot has made room, and the deadline may cut that attempt short.
+      const refusal = errors.find((error) => error.kind !== 'UNKNOWN_OUTCOME');
       if (refusal === undefined) continue;
-      expect(refusal.reason).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
+      expect(refusal).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
       return count;
     }
   };
