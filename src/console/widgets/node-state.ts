@@ -1,5 +1,7 @@
 import { majority } from '../../base/majority.ts';
 import type { ActiveFault, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
+import { verbOf } from '../../ops/explain/recent-faults.ts';
+import { cutCommandOf } from '../../store/fault/fault-label.ts';
 import { hasWithdrawn, whyNotServing } from '../../store/replica/status.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -42,9 +44,9 @@ export function countVotes({ id, state, status }: ObservedNode): readonly [has: 
 }
 
 /** One word for a fault. It is more exact than the kind, which is `link` for a cut. */
-export function faultWord({ kind, label }: ActiveFault): string {
-  if (kind === 'client-link') return 'client';
-  return /^(cut|stall|rot) /.exec(label)?.[1] ?? kind;
+export function faultWord(fault: ActiveFault): string {
+  if (fault.kind === 'client-link') return 'client';
+  return verbOf(fault) ?? (cutCommandOf(fault.action) === null ? fault.kind : 'cut');
 }
 
 /** Five is a prime, so the colours also differ if the terms advance by two, three or four. */

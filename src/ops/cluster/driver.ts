@@ -188,9 +188,13 @@ export interface ActiveFault extends StoredFault {
   readonly hits?: readonly string[];
 }
 
+export type BriefFaultVerb = 'stall' | 'rot' | 'restart';
+
 /** A fault that was healed, or one that needs no healing. `until` is its end, which is in the future during a stall. */
 export interface EndedFault extends ActiveFault {
   readonly until: number;
+  /** Set if it was never active. Files do not store it, since released programs refuse unknown fields. */
+  readonly verb?: BriefFaultVerb;
 }
 
 /** The latest known status of the whole cluster. A new object is created only when something has changed. */

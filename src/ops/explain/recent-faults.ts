@@ -65,7 +65,9 @@ function effectsOf({ action }: ActiveFault): readonly Effect[] {
 
 /** Stalls and bit rot, which are never among the active faults. */
 export const listBriefFaults = ({ endedFaults = [] }: ClusterStatus): readonly EndedFault[] =>
-  endedFaults.filter(({ command }) => /^(stall|rot) /.test(command));
+  endedFaults.filter(({ verb }) => verb === 'stall' || verb === 'rot');
+
+export const verbOf = (fault: ActiveFault | EndedFault): EndedFault['verb'] => ('verb' in fault ? fault.verb : undefined);
 
 export const findStall = ({ status, wall }: Moment, id: NodeId): EndedFault | undefined =>
   listBriefFaults(status).findLast(({ nodes, since, until }) => nodes.includes(id) && since <= wall && wall < until);
@@ -183,11 +185,11 @@ export function explainsElection(status: ClusterStatus, at: number, winner: Node
   );
   const voters = listVoters(status);
   const spared = voters.filter((id) => faults.every(({ nodes }) => !nodes.includes(id)));
-  const canDepose = ({ command, nodes }: ActiveFault): boolean =>
+  const canDepose = (fault: ActiveFault): boolean =>
     former === null ||
-    nodes.includes(former) ||
-    nodes.includes(winner) ||
-    command.startsWith('rot ') ||
+    fault.nodes.includes(former) ||
+    fault.nodes.includes(winner) ||
+    verbOf(fault) === 'rot' ||
     spared.length < majority(voters.length);
   return faults.some((fault) => (isNear(fault.since) || isNear(fault.until)) && canDepose(fault));
 }

@@ -2,22 +2,24 @@
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
-import type { ActiveFault, ClusterEvent, EndedFault } from '../driver.ts';
+import type { ActiveFault, BriefFaultVerb, ClusterEvent, EndedFault } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS, parseStoredFault } from './active-fault.ts';
 
 /** No command can heal a brief fault, so it does not use up a number. */
 const NO_ID = Number.MAX_SAFE_INTEGER;
+const STORED_VERBS = ['stall', 'rot', 'restart'] as const;
 
 /** A stall has the effects of a pause. Bit rot and a restart have those of a kill that is healed at once. */
-export function createBriefFault(
-  verb: 'stall' | 'rot' | 'restart',
-  nodes: readonly NodeId[],
-  since: number,
-  stallMs = 0,
-): EndedFault {
+export function createBriefFault(verb: BriefFaultVerb, nodes: readonly NodeId[], since: number, stallMs = 0): EndedFault {
   const command = `${verb} ${nodes.join(',')}${verb === 'stall' ? ` ${formatDuration(stallMs)}` : ''}`;
   const [kind, until] = [verb === 'stall' ? 'pause' : 'kill', since + stallMs] as const;
-  return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until };
+  return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until, verb };
+}
+
+/** Completes a fault from `ended-faults.json`, which has the verb only in the command. */
+export function parseEndedFault(fault: ActiveFault): EndedFault {
+  const verb = STORED_VERBS.find((each) => fault.command.startsWith(`${each} `));
+  return { ...fault, until: fault.until ?? fault.since, ...(verb && { verb }) };
 }
 
 /** The faults that end at the time `until`, when the active ones change. A fault can end for only some of its nodes. */

@@ -17,7 +17,7 @@ import type { ActiveFault, EndedFault, StoredFault } from '../driver.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { readPrivateFile, replacePrivateFile } from '../files/private-files.ts';
 import { MAX_LINK_FAULT_UNDO_STEPS, parseStoredFault, toStoredFault } from './active-fault.ts';
-import { addEndedFaults, findEndedFaults } from './ended-faults.ts';
+import { addEndedFaults, findEndedFaults, parseEndedFault } from './ended-faults.ts';
 
 const LEDGER_BYTES = 1_048_576;
 /** A fault names only its latest hits, since the console reads them with every status. */
@@ -46,13 +46,13 @@ export const readLedger = (dir: string): Promise<FaultLedger> => readLedgerFile(
 /** These faults only improve advice, so no command fails because they cannot be read or written. */
 export async function readEndedFaults(dir: string): Promise<readonly EndedFault[]> {
   const { faults } = await readLedgerFile(clusterFilePaths.endedFaults(dir)).catch(() => EMPTY_LEDGER);
-  return faults.map((fault) => ({ ...toActiveFault(fault), until: fault.until ?? fault.since }));
+  return faults.map((fault) => parseEndedFault(toActiveFault(fault)));
 }
 
 /** The caller must hold the cluster's lock. */
 export async function recordEndedFaults(dir: string, added: readonly EndedFault[]): Promise<void> {
   if (added.length === 0) return;
-  const faults = addEndedFaults(await readEndedFaults(dir), added).map((fault) => ({
+  const faults = addEndedFaults(await readEndedFaults(dir), added).map(({ verb: _, ...fault }) => ({
     ...toStoredFault(fault),
     former: undefined,
     ...NO_ACTIVE_FAULT_RULES,
