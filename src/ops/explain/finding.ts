@@ -79,6 +79,14 @@ export type RemedyStep = {
   | { readonly type: 'manual'; readonly text: string; readonly machine?: string }
 );
 
+export interface Cut {
+  readonly nodes: readonly string[];
+  /** Empty if the broken links are all among `nodes`. */
+  readonly peers: readonly string[];
+  /** The peers still get the messages of the nodes. */
+  readonly isOneWay: boolean;
+}
+
 export interface Finding {
   readonly kind: FindingKind;
   readonly severity: FindingSeverity;
@@ -90,6 +98,8 @@ export interface Finding {
   readonly clause?: string;
   /** For a node that is down or paused: what follows "n2 is" in `text`. */
   readonly nodeState?: string;
+  /** For broken links: what `text` says. */
+  readonly cut?: Cut;
   /** The observations that support it, one sentence each. */
   readonly evidence: readonly string[];
   /** The steps that fix it, in order; none if it needs no action. */

@@ -22,7 +22,7 @@ import { findOverloads } from './diagnosis/overloads.ts';
 import { findPacketLoss } from './diagnosis/packet-loss.ts';
 import { findReportedByPeers } from './diagnosis/peer-reports.ts';
 import { findPoorLinks } from './diagnosis/poor-links.ts';
-import { findUnreachableNodes } from './diagnosis/reachability.ts';
+import { describeCuts, findUnreachableNodes } from './diagnosis/reachability.ts';
 import { isInOldCluster } from './diagnosis/reports.ts';
 import { findRestartLoops } from './diagnosis/restarts.ts';
 import { findStorageProblems, findUnreadyFollowers } from './diagnosis/storage.ts';
@@ -87,13 +87,14 @@ export function listLiveFindings(context: DiagnosisContext): readonly Finding[] 
     (finding): Finding => (finding.isPassing && !finding.faults?.length ? { ...finding, severity: 'info' } : finding),
   );
   const causeOf = (finding: Finding): unknown =>
-    (finding.kind === 'cut-off' || finding.kind === 'link') && finding.faults?.length === 1 ? finding.faults[0] : finding;
-  return rankFindings([...Map.groupBy(all, causeOf).values()].map((group) => group.reduce(joinCuts)));
+    finding.cut !== undefined && finding.faults?.length === 1 ? finding.faults[0] : finding;
+  return rankFindings([...Map.groupBy(all, causeOf).values()].flatMap(joinCuts));
 }
 
-const joinCuts = (first: Finding, next: Finding): Finding => ({
-  ...first,
-  nodes: [...new Set([...first.nodes, ...next.nodes])],
-  text: `${first.text.slice(0, -1)}; ${first.text.includes(' cut off ') ? next.text.replace(/ (is|are) cut off/, '') : next.text}`,
-  evidence: [...first.evidence, ...next.evidence],
-});
+function joinCuts(group: readonly Finding[]): readonly Finding[] {
+  const [first, second] = group;
+  if (first === undefined || second === undefined) return group;
+  const nodes = [...new Set(group.flatMap((each) => each.nodes))];
+  const text = describeCuts(group.flatMap(({ cut }) => cut ?? []));
+  return [{ ...first, nodes, text, evidence: group.flatMap(({ evidence }) => evidence) }];
+}

@@ -9,7 +9,7 @@ import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
 import { isServing } from '../connectivity.ts';
-import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { byHand, type Cut, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
 import { findFailedOperation, hasJustSeenHeal, isOnLink, isReconnecting } from '../recent-faults.ts';
@@ -170,7 +170,7 @@ function findBrokenLinks(context: DiagnosisContext, candidates: readonly Observe
       nodes,
       pairs.filter((pair) => !passing.includes(pair)),
     ),
-    ...describeBrokenLinks(cluster, nodes, passing).map((finding) => ({
+    ...describeBrokenLinks(cluster, nodes, passing).map(({ cut: _, ...finding }) => ({
       ...finding,
       severity: hasJustSeenHeal(context) ? 'info' : finding.severity,
       text: `${are(finding.nodes)} reconnecting.`,
@@ -192,11 +192,13 @@ function describeBrokenLinks(
     const isBetween = (a: ObservedNode, b: ObservedNode): boolean =>
       broken.some((pair) => a !== b && pair.includes(a.id) && pair.includes(b.id));
     const isPair = ends.length === 2;
+    const cut = findCut(blamed, broken);
     return {
       kind: leader === null || ends.includes(leader) ? 'cut-off' : 'link',
       severity: 'warn',
       nodes: isPair ? ends : blamed.nodes,
-      text: describeCut(blamed, broken),
+      text: describeCuts([cut]),
+      cut,
       evidence: [
         ...[...new Set(broken.map(([, to]) => to))].flatMap((id) => describeAnswers(cluster, id)),
         ...nodes.flatMap((node) => nodes.flatMap((peer) => (isBetween(node, peer) ? describeLink(cluster, node, peer) : []))),
@@ -252,9 +254,19 @@ function findFailingDialer(
   return peers.length > 0 && peers.every(failsAlone) ? dialer : null;
 }
 
-function describeCut({ nodes, peers }: Blamed, broken: readonly (readonly [string, string])[]): string {
+function findCut(blamed: Blamed, broken: readonly (readonly [string, string])[]): Cut {
   const [senders, receivers] = [[...new Set(broken.map(([from]) => from))], [...new Set(broken.map(([, to]) => to))]];
-  if (senders.every((id) => !receivers.includes(id)))
-    return `${list(receivers)} ${receivers.length === 1 ? 'gets' : 'get'} no messages from ${list(senders)}.`;
-  return peers.length === 0 ? `${list(nodes)} cannot reach each other.` : `${are(nodes)} cut off from ${list(peers)}.`;
+  const isOneWay = senders.every((id) => !receivers.includes(id));
+  return isOneWay ? { nodes: receivers, peers: senders, isOneWay } : { ...blamed, isOneWay };
+}
+
+/** `n1 is cut off from n3; n2 from n4.` */
+export function describeCuts(cuts: readonly Cut[]): string {
+  const hasVerb = cuts.slice(0, 1).some(({ peers, isOneWay }) => peers.length > 0 && !isOneWay);
+  const clauses = cuts.map(({ nodes, peers, isOneWay }, at) => {
+    if (isOneWay) return `${list(nodes)} ${nodes.length === 1 ? 'gets' : 'get'} no messages from ${list(peers)}`;
+    if (peers.length === 0) return `${list(nodes)} cannot reach each other`;
+    return `${at > 0 && hasVerb ? list(nodes) : `${are(nodes)} cut off`} from ${list(peers)}`;
+  });
+  return `${clauses.join('; ')}.`;
 }
