@@ -49,3 +49,12 @@ export function parseLeaderLoss(reason: string, node: NodeId): { readonly leader
   const leader = reason.startsWith('no majority heard') ? node : (named?.[1] ?? named?.[2] ?? named?.[3]);
   return leader === undefined ? null : { leader: leader as NodeId, silenceMs: Number(/ for (\d+) ms$/.exec(reason)?.[1] ?? 0) };
 }
+
+/** `parseLeaderLoss` for any event of a cluster. */
+export function findLeaderLoss(event: {
+  readonly node: NodeId | null;
+  readonly raft?: object;
+}): ReturnType<typeof parseLeaderLoss> {
+  const { node, raft } = event;
+  return node !== null && raft !== undefined && 'reason' in raft ? parseLeaderLoss(String(raft.reason), node) : null;
+}

@@ -22,6 +22,7 @@ import type {
   ObservedNode,
   RepairAction,
 } from '../../ops/cluster/driver.ts';
+import { createBriefFault } from '../../ops/cluster/faults/ended-faults.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { listVoters } from '../../ops/cluster/voters.ts';
@@ -266,6 +267,7 @@ export class VirtualDriver implements ClusterDriver {
   }
 
   async #addMember(id: NodeId, learner: boolean, force: boolean): Promise<ClusterActionResult> {
+    void this.#host.recordEnded([createBriefFault('start', [id], this.#host.now())]);
     this.#cluster.addNode(id).start();
     await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
     if (learner) return { text: `${id} is running as a learner, without a vote`, fault: null };

@@ -188,7 +188,8 @@ export interface ActiveFault extends StoredFault {
   readonly hits?: readonly string[];
 }
 
-export type BriefFaultVerb = 'stall' | 'rot' | 'restart';
+/** `start`: the first start of a new member. `freeze`: a pause from outside, which this program has seen. */
+export type BriefFaultVerb = 'stall' | 'rot' | 'restart' | 'start' | 'freeze';
 
 /** A fault that was healed, or one that needs no healing. `until` is its end, which is in the future during a stall. */
 export interface EndedFault extends ActiveFault {

@@ -383,9 +383,15 @@ export class NativeDriver implements ClusterDriver {
   async #endDueFaults(): Promise<void> {
     if (this.#local === null || this.#closing !== null) return;
     const now = Date.now();
-    if (!this.#statuses.status.faults.some(({ until }) => until !== null && until <= now)) return;
-    await this.#local.faults.expire(now).catch(() => null);
-    await this.#watch.poll();
+    const { faults } = this.#statuses.status;
+    const isOvertaken = faults.some(
+      ({ kind, nodes, owner }) =>
+        kind === 'pause' && owner !== 'cli' && nodes.some((id) => this.#statuses.node(id)?.state !== 'paused'),
+    );
+    const isDue = faults.some(({ until }) => until !== null && until <= now);
+    if (isOvertaken) await this.#local.faults.endOvertakenPauses().catch(() => null);
+    if (isDue) await this.#local.faults.expire(now).catch(() => null);
+    if (isOvertaken || isDue) await this.#watch.poll();
   }
 
   async #close(): Promise<void> {

@@ -4,7 +4,7 @@
  * followers. Events that do not depend on each other stay in the order of time.
  */
 
-import { parseLeaderLoss } from '../../base/text/election-reason.ts';
+import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { isCandidacy, isRaftEventOfType, isVictory } from './explanation-context.ts';
 import { endsLeadership } from './why-election.ts';
@@ -48,8 +48,8 @@ export function termAt({ raft }: ClusterEvent): number | null {
 }
 
 /** The fault, the end of a process or the transfer because of which a node reports that it has lost its leader. */
-export function findLoss(events: readonly ClusterEvent[], { node, raft, time }: ClusterEvent): ClusterEvent | null {
-  const loss = node !== null && raft !== undefined && 'reason' in raft ? parseLeaderLoss(raft.reason, node) : null;
+export function findLoss(events: readonly ClusterEvent[], report: ClusterEvent): ClusterEvent | null {
+  const [{ node, time }, loss] = [report, findLeaderLoss(report)];
   if (loss === null || node === null) return null;
   const distanceOf = (event: ClusterEvent): number => Math.abs(event.time - (time - loss.silenceMs));
   const causes = events.filter(

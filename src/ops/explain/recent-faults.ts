@@ -12,7 +12,7 @@ import { MAX_SILENT_MS } from '../../store/replica/status.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { listVoters } from './connectivity.ts';
 import { isLocal } from './diagnosis/remedies.ts';
-import { isStarting } from './diagnosis/reports.ts';
+import { isReporting, isStarting } from './diagnosis/reports.ts';
 import { type ExplanationContext, findObservedNode, isHealEvent } from './explanation-context.ts';
 import { byHand, type Finding, type FindingKind, runCommand } from './finding.ts';
 
@@ -92,13 +92,25 @@ function predatesMeasurement(
   return uptimeMs > 0 && until < wall - uptimeMs;
 }
 
-const findEndedCause = ({ status, wall }: Moment, finding: Pick<Finding, 'kind' | 'nodes'>): EndedFault | undefined =>
-  status.endedFaults?.findLast(
-    (fault) => stillCounts(fault, wall, lingersMs(fault, finding)) && !predatesMeasurement(fault, { status, wall }, finding),
+function findEndedCause({ status, wall }: Moment, finding: Pick<Finding, 'kind' | 'nodes'>): EndedFault | undefined {
+  return status.endedFaults?.findLast(
+    (fault) =>
+      stillCounts(fault, wall, lingersMs(fault, finding)) &&
+      !predatesMeasurement(fault, { status, wall }, finding) &&
+      !isBlameless(status, fault, finding),
   );
+}
 
-export const listActiveCauses = ({ faults }: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
-  faults.filter((fault) => lingersMs(fault, finding) >= 0);
+/** Whether the node was resumed or killed from outside, so that this pause has no effect on it. */
+export const isOvertaken = ({ kind }: ActiveFault, node: ObservedNode): boolean =>
+  kind === 'pause' && (node.state === 'down' || isReporting(node));
+
+/** A pause does not explain why a node is down. */
+const isBlameless = ({ nodes }: ClusterStatus, fault: ActiveFault, finding: Pick<Finding, 'kind' | 'nodes'>): boolean =>
+  finding.kind === 'node-down' && nodes.some((node) => finding.nodes.includes(node.id) && isOvertaken(fault, node));
+
+export const listActiveCauses = (status: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
+  status.faults.filter((fault) => lingersMs(fault, finding) >= 0 && !isBlameless(status, fault, finding));
 
 export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const faults = finding.faults ?? listActiveCauses(moment.status, finding);
@@ -134,8 +146,9 @@ function adviseNewMeasurement(finding: Finding, { status, wall }: Moment): Findi
 }
 
 /** Whether the last known process is the one that the fault has ended. If a later one is down, that is new trouble. */
-function awaitsStart({ exitReason, state, status }: ObservedNode, { kind, until }: EndedFault, wall: number): boolean {
+function awaitsStart({ exitReason, state, status }: ObservedNode, { kind, until, verb }: EndedFault, wall: number): boolean {
   if (state !== 'down' || (exitReason !== undefined && kind !== 'disk')) return false;
+  if (verb === 'start') return status === null && wall - until < SPAWN_MS;
   return status === null ? wall - until < QUICK_SPAWN_MS : (status.wallTime ?? 0) - status.uptimeMs < until;
 }
 
@@ -194,10 +207,17 @@ export function explainsElection(status: ClusterStatus, at: number, winner: Node
   return faults.some((fault) => (isNear(fault.since) || isNear(fault.until)) && canDepose(fault));
 }
 
-/** Adds what no process shows: a stalled node is paused, and a silent one is down after a kill, or still loading after a start. */
+/**
+ * Adds what no process shows: a stalled node is paused, a new member is starting, and a silent node is down after a kill, or still
+ * loading after a start.
+ */
 export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterStatus {
   const nodes = status.nodes.map((node): ObservedNode => {
-    if (node.state !== 'up') return node;
+    if (node.state !== 'up') {
+      const ended = node.status === null ? findEndedCause({ status, wall }, { kind: 'node-down', nodes: [node.id] }) : undefined;
+      const isFirstStart = ended?.verb === 'start' && status.faults.every(({ nodes }) => !nodes.includes(node.id));
+      return isFirstStart && awaitsStart(node, ended, wall) ? { ...node, state: 'up' } : node;
+    }
     const isKilled = status.faults.some((fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'));
     if (isKilled && node.silence !== undefined) return { ...node, state: 'down', silence: undefined, unknown: undefined };
     if (findStall({ status, wall }, node.id)) return { ...node, state: 'paused', silence: undefined, unknown: undefined };

@@ -7,12 +7,13 @@ import { MAX_ACTIVE_FAULTS, parseStoredFault } from './active-fault.ts';
 
 /** No command can heal a brief fault, so it does not use up a number. */
 const NO_ID = Number.MAX_SAFE_INTEGER;
-const STORED_VERBS = ['stall', 'rot', 'restart'] as const;
+const STORED_VERBS = ['stall', 'rot', 'restart', 'start'] as const;
 
-/** A stall has the effects of a pause. Bit rot and a restart have those of a kill that is healed at once. */
-export function createBriefFault(verb: BriefFaultVerb, nodes: readonly NodeId[], since: number, stallMs = 0): EndedFault {
-  const command = `${verb} ${nodes.join(',')}${verb === 'stall' ? ` ${formatDuration(stallMs)}` : ''}`;
-  const [kind, until] = [verb === 'stall' ? 'pause' : 'kill', since + stallMs] as const;
+/** A stall and a freeze have the effects of a pause. The others have those of a kill that is healed at once. */
+export function createBriefFault(verb: BriefFaultVerb, nodes: readonly NodeId[], since: number, lengthMs = 0): EndedFault {
+  const length = verb === 'stall' ? ` ${formatDuration(lengthMs)}` : '';
+  const command = `${verb === 'freeze' ? 'a pause of' : verb} ${nodes.join(',')}${length}`;
+  const [kind, until] = [verb === 'stall' || verb === 'freeze' ? 'pause' : 'kill', since + lengthMs] as const;
   return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until, verb };
 }
 

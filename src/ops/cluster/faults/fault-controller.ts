@@ -47,8 +47,8 @@ export interface FaultHost {
   /** Runs `work` while no other controller changes the ledger. */
   lock<T>(work: () => Promise<T>): Promise<T>;
   read(): Promise<FaultLedger>;
-  /** Also records the faults that this ledger ends. */
-  write(ledger: FaultLedger): Promise<void>;
+  /** Also records the faults that this ledger ends, at the time `endedAt` or now. */
+  write(ledger: FaultLedger, endedAt?: number): Promise<void>;
   recordEnded(faults: readonly EndedFault[]): Promise<void>;
   now(): number;
   members(): Promise<readonly NodeId[]>;
@@ -124,7 +124,7 @@ export class FaultController {
       const left = removeNodesFromLedger(ledger, nodes, ['pause']);
       await this.#host.write(left);
       await Promise.all(paused.map((node) => this.#host.control(node, 'resume')));
-      await this.#pushTo(paused, left);
+      await this.#push(left, paused);
       return { text: `resumed ${paused.join(', ')}`, fault: null };
     });
   }
@@ -168,6 +168,20 @@ export class FaultController {
     const due = (fault: LedgerEntry): boolean => fault.until !== null && fault.until <= now;
     const { faults } = await this.#host.read();
     return faults.some(due) ? this.#withLock((ledger) => this.#end(ledger, due)) : null;
+  }
+
+  /** Ends this console's pauses of nodes that were resumed or killed from outside. A script may still want to heal its own. */
+  endOvertakenPauses(): Promise<void> {
+    return this.#withLock(async (ledger) => {
+      const isOwn = (owner: string): boolean => owner === this.#owner && owner !== 'cli';
+      const own = ledger.faults.flatMap(({ kind, nodes, owner }) => (kind === 'pause' && isOwn(owner) ? nodes : []));
+      const states = await this.#states(own);
+      const overtaken = own.filter((node) => states.get(node) !== 'paused');
+      if (overtaken.length === 0) return;
+      const left = removeNodesFromLedger(ledger, overtaken, ['pause']);
+      await this.#host.write(left);
+      await this.#push(left, overtaken);
+    });
   }
 
   async #withLock<T>(work: (ledger: FaultLedger) => Promise<T>): Promise<T> {
@@ -287,10 +301,11 @@ export class FaultController {
         (node) => !hasFault(node, holding),
       );
     const resumed = affected(['pause'], ['pause']);
+    const endedAt = this.#host.now();
     await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));
-    await this.#host.write(left);
+    await this.#host.write(left, endedAt);
     const ruled = over.some(({ links, disks, clocks, clients = [] }) => [links, disks, clocks, clients].flat().length > 0);
-    const unreached = ruled ? await this.#push(left) : await this.#pushTo(resumed, left);
+    const unreached = await this.#push(left, ruled ? this.#nodes : resumed);
     // Healing a fault also restarts the nodes that are down because of it. Disk faults are included, since a node stops by itself
     // when its disk fails.
     const states = await this.#states(affected([...DOWN_KINDS, 'disk'], DOWN_KINDS));
@@ -300,16 +315,10 @@ export class FaultController {
     return { ...describeFaults(over, unreached, (names) => `healed ${names.join(', ')}`), fault: null };
   }
 
-  /** Sends the fault plan to all running nodes. Returns a description of the nodes that did not receive it; empty if all did. */
-  async #push(ledger: FaultLedger): Promise<string> {
-    const states = await this.#states(this.#nodes);
-    return this.#pushTo(
-      this.#nodes.filter((node) => states.get(node) === 'up'),
-      ledger,
-    );
-  }
-
-  async #pushTo(nodes: readonly NodeId[], ledger: FaultLedger): Promise<string> {
+  /** Sends the fault plan to those of the nodes that run. Describes the ones that did not receive it; empty if all did. */
+  async #push(ledger: FaultLedger, wanted: readonly NodeId[] = this.#nodes): Promise<string> {
+    const states = await this.#states(wanted);
+    const nodes = wanted.filter((node) => states.get(node) === 'up');
     const plan = combineActiveFaultRules(ledger);
     const results = await Promise.all(
       nodes.map((node) =>

@@ -97,9 +97,9 @@ function withSelectiveRules(fault: LedgerEntry): LedgerEntry {
  * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs of a majority could
  * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
  */
-export async function writeLedger(dir: string, ledger: FaultLedger): Promise<void> {
+export async function writeLedger(dir: string, ledger: FaultLedger, endedAt = Date.now()): Promise<void> {
   // This comes first, and readers read it last, so that they find each fault in at least one of the two files.
-  await recordEndedFaults(dir, findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, Date.now()));
+  await recordEndedFaults(dir, findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, endedAt));
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);

@@ -21,7 +21,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
   const host: FaultHost = {
     lock: (work) => withClusterFolderLock(dir, work),
     read: () => readLedger(dir),
-    write: (ledger) => writeLedger(dir, ledger),
+    write: (ledger, endedAt) => writeLedger(dir, ledger, endedAt),
     recordEnded: (faults) => recordEndedFaults(dir, faults),
     now: () => Date.now(),
     members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),

@@ -11,7 +11,8 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import { throwIfInterrupted } from '../action-handlers.ts';
 import type { ClusterActionResult } from '../driver.ts';
-import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
+import { createBriefFault } from '../faults/ended-faults.ts';
+import { readLedger, recordEndedFaults, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -49,6 +50,7 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
     throwIfInterrupted(options.signal);
     // The answers of another process on the node's port would pass for those of the refilled node.
     await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
+    await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.

@@ -8,7 +8,8 @@ import { rename } from '../../../base/file-system.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
-import { readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
+import { createBriefFault } from '../faults/ended-faults.ts';
+import { readLedger, recordEndedFaults, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
   clusterFilePaths,
@@ -69,6 +70,7 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
     const next: ClusterConfig = { ...file, nodes: [...file.nodes, { ...member, joins: true }] };
     await createPrivateDir(clusterFilePaths.node(dir, member.id));
     await createPrivateDir(clusterFilePaths.data(dir, member.id));
+    await recordEndedFaults(dir, [createBriefFault('start', [asNodeId(member.id)], Date.now())]);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
     await spawnNodeProcess(dir, member.id);
@@ -150,6 +152,7 @@ async function moveLocalMember(control: LocalChangeOptions, action: Change<'upda
     await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
     const next = { ...file, nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)) };
     const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
+    if (wasUp) await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);

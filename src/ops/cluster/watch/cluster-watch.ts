@@ -1,17 +1,19 @@
 /** Combines node reports, process states and the fault ledger into cluster statuses and events. */
 
 import type { NodeId } from '../../../base/brand.ts';
+import { findLeaderLoss } from '../../../base/text/election-reason.ts';
 import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { AddressProbes } from '../../../store/net/address-probes.ts';
 import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
-import type { ActiveFault, ClusterEvent, NodeRoute, ObservedNode } from '../driver.ts';
+import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
 import { isUntried } from '../member-routes.ts';
 import { findNodeExitError, hasNodeStoppedInOrder } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
+import { dateHeal, describeRunChange } from './change-events.ts';
 import { EventFormatter } from './event-formatter.ts';
 import { FolderWatch } from './folder-watch.ts';
 import type { LiveChecks } from './live-checks.ts';
@@ -37,7 +39,7 @@ export interface ClusterMonitorOptions {
   readonly dir: string | null;
   readonly checks: Pick<LiveChecks, 'observe' | 'event' | 'lost'>;
   readonly routeOf?: ((id: NodeId) => NodeRoute | undefined) | undefined;
-  /** Called after each check of the node processes, for periodic work such as healing expired faults. */
+  /** Called after each periodic check of the node processes, and when a pause has ended, to end the faults that are over. */
   readonly onPoll: () => void;
 }
 
@@ -211,7 +213,12 @@ export class ClusterWatch {
     const { dir, statuses } = this.#options;
     if (dir === null) return;
     this.#lookedAt = performance.now();
-    if (await this.#options.members.poll()) this.#followNodes();
+    // A new member is known to be starting before it is listed.
+    const readStarts = async (): Promise<void> => {
+      const ended = await readEndedFaults(dir);
+      statuses.updateFaults(statuses.status.faults, ended);
+    };
+    if (await this.#options.members.poll(readStarts)) this.#followNodes();
     const first = !this.#lookedOnce;
     const [active, ...found] = await Promise.all([
       readActiveFaults(dir),
@@ -219,7 +226,7 @@ export class ClusterWatch {
     ]);
     const ended = await readEndedFaults(dir);
     this.#lookedOnce = true;
-    if (!first) this.#reportFaults(statuses.status.faults, active);
+    if (!first) this.#reportFaults(statuses.status.faults, active, ended);
     // The cluster status is updated with faults before processes: faults explain why a process has ended.
     statuses.updateFaults(active, ended);
     for (const { id, state, pid, isStopped = false } of found) {
@@ -234,7 +241,7 @@ export class ClusterWatch {
     this.#judgeSilentNodes();
   }
 
-  #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[]): void {
+  #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[], ended: readonly EndedFault[]): void {
     for (const { id, kind, label, since } of now) {
       // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
       if (!old.some((each) => each.id === id)) this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
@@ -242,7 +249,7 @@ export class ClusterWatch {
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
-      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, { fault: fault.id });
+      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, { fault: fault.id, time: dateHeal(fault, ended, Date.now()) });
     }
   }
 
@@ -253,10 +260,12 @@ export class ClusterWatch {
       this.#words.forget(id);
       await this.#reportExit(old);
     }
-    if (state === 'down') return;
-    if (pid !== old.pid) this.#emit(id, 'process', 'info', `started (pid ${pid})`);
-    if (state === 'paused') this.#emit(id, 'process', 'warn', `paused (pid ${pid})`);
-    if (state === 'up' && old.state === 'paused') this.#emit(id, 'process', 'info', `resumed (pid ${pid})`);
+    const { statuses } = this.#options;
+    const context = { cluster: statuses.status, events: this.#past, wall: Date.now(), now: performance.now() };
+    const { events, outsidePause } = describeRunChange(old, { state, pid }, context);
+    if (outsidePause !== undefined) statuses.addOutsidePause(outsidePause);
+    for (const { severity, text, ...details } of events) this.#emit(id, 'process', severity, text, details);
+    if (old.state === 'paused') this.#options.onPoll();
   }
 
   async #reportExit({ id, pid, status }: ObservedNode): Promise<void> {
@@ -313,6 +322,9 @@ export class ClusterWatch {
         const words = this.#words.describe(event.node, event.time, event.event, voters, this.#isRemoved(event.node));
         if (words !== null)
           this.#emit(event.node, words.kind, words.severity, words.text, { time: event.time, raft: event.event });
+        // The election may be over before the silence of a frozen leader is noticed.
+        const lost = findLeaderLoss({ node: event.node, raft: event.event })?.leader;
+        if (dir !== null && this.#lookedOnce && lost === statuses.status.leader) void this.poll();
         return;
       }
       case 'fault':

@@ -32,11 +32,12 @@ export class MemberTracker {
   }
 
   /** Reads the local cluster's configuration file again. Returns true if its list of nodes has changed. */
-  async poll(): Promise<boolean> {
+  async poll(beforeChange?: () => Promise<void>): Promise<boolean> {
     const { local } = this.#options;
     if (local === null) return false;
     const file = await readClusterConfig(local.dir, this.#file);
     if (file === null || file === this.#file) return false;
+    await beforeChange?.();
     this.#file = file;
     this.#options.statuses.updateReplaced(file.clusterId !== local.file.clusterId);
     return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));

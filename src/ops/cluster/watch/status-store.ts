@@ -2,6 +2,7 @@
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
 import type { NamedRules } from '../../../store/net/access/key-rights.ts';
 import type { ActiveFault, ClusterStatus, EndedFault, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
+import { addEndedFaults } from '../faults/ended-faults.ts';
 
 export interface ClusterNameAndNodes {
   readonly name: string;
@@ -18,6 +19,8 @@ export class ClusterStatusStore {
   readonly #listeners = new Set<() => void>();
   #status: ClusterStatus;
   #announced = false;
+  #ledgerEnded: readonly EndedFault[] = [];
+  #outsidePauses: readonly EndedFault[] = [];
 
   constructor({ nodes, ...cluster }: ClusterNameAndNodes) {
     const views = nodes.map(({ id, url }) => unseenNode(id, url));
@@ -71,9 +74,9 @@ export class ClusterStatusStore {
 
   updateFaults(faults: readonly ActiveFault[], endedFaults: readonly EndedFault[] = []): void {
     // That list only grows at its end, or is cleared.
-    if (JSON.stringify(endedFaults.at(-1)) !== JSON.stringify(this.#status.endedFaults?.at(-1))) {
-      this.#status = { ...this.#status, endedFaults };
-      this.#announce();
+    if (JSON.stringify(endedFaults.at(-1)) !== JSON.stringify(this.#ledgerEnded.at(-1))) {
+      this.#ledgerEnded = endedFaults;
+      this.#updateEndedFaults();
     }
     const old = this.#status.faults;
     // Only the lost replies and the nodes of an active fault can change, and `command` contains the nodes.
@@ -84,6 +87,17 @@ export class ClusterStatusStore {
       hits?.length === old[at].hits?.length;
     if (faults.length === old.length && faults.every(isSame)) return;
     this.#status = { ...this.#status, faults };
+    this.#announce();
+  }
+
+  /** No ledger has such a pause, but it explains the same symptoms as an injected one. */
+  addOutsidePause(pause: EndedFault): void {
+    this.#outsidePauses = addEndedFaults(this.#outsidePauses, [pause]);
+    this.#updateEndedFaults();
+  }
+
+  #updateEndedFaults(): void {
+    this.#status = { ...this.#status, endedFaults: [...this.#outsidePauses, ...this.#ledgerEnded] };
     this.#announce();
   }
 
