@@ -55,7 +55,7 @@ export function computeConnectivity(status: ClusterStatus): ClusterConnectivity 
 
 function freshConnectivity(status: ClusterStatus): ClusterConnectivity {
   const all = status.nodes.map((node) => node.id);
-  const impaired = impairedBy(status.faults);
+  const impaired = listNodesWithBlockingFault(status.faults);
   const running = new Set(status.nodes.filter((node) => canReplicate(node) && !impaired.includes(node.id)).map(({ id }) => id));
   return { all, voters: listVoters(status), running, cuts: cutsOf(status.faults, all) };
 }
@@ -114,7 +114,7 @@ function blocksDisk(action: LastingFaultAction): boolean {
   return isNodeFaultAction(action) && operationsBlockedBy(action.type, action.effect) !== null;
 }
 
-function impairedBy(faults: readonly ActiveFault[]): readonly NodeId[] {
+export function listNodesWithBlockingFault(faults: readonly ActiveFault[]): readonly NodeId[] {
   return faults.filter(({ action }) => blocksDisk(action)).flatMap(({ nodes }) => nodes);
 }
 
@@ -133,7 +133,10 @@ function afterHeal(
     ? healed.flatMap((fault) => (fault.formerAction ? [{ ...fault, action: fault.formerAction }] : []))
     : [];
   const left = [...status.faults.filter((fault) => !healed.includes(fault)), ...former];
-  const held = new Set([...impairedBy(left), ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes)]);
+  const held = new Set([
+    ...listNodesWithBlockingFault(left),
+    ...left.filter(({ kind }) => stopsProcesses(kind)).flatMap(({ nodes }) => nodes),
+  ]);
   const back = healed
     .filter(({ kind }) => kind === 'disk' || stopsProcesses(kind))
     .flatMap(({ nodes }) => nodes)

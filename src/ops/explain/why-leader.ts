@@ -5,6 +5,7 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { countReachableVotes, listVoters, maxVotersReachableByLeader, mutuallyReachableNodes } from './connectivity.ts';
+import { findHungMajority } from './diagnosis/hung-disks.ts';
 import { findNamedLeader, observeConnectivity } from './diagnosis/reports.ts';
 import {
   activeFaultsOnNode,
@@ -86,6 +87,8 @@ function explainNoLeader(context: ExplanationContext): readonly string[] {
   // The finding about such nodes says what they wait for.
   const waiting = status.nodes.filter((node) => links.running.has(node.id) && node.status?.repairing === true);
   if (reach - waiting.length < quorum) return ['There is no leader: too few nodes may vote.', ...before];
+  const hung = findHungMajority(status);
+  if (hung !== null) return [`There is no leader: ${hung.clause}, and a vote counts only once it is on disk.`, ...before];
   return [
     `There is no leader now, although ${reach} of ${listVoters(status).length} nodes could elect one.`,
     ...explainCandidates(context),

@@ -1,7 +1,7 @@
 /** Explains the state of a node: stopped, lagging, a candidate, or healthy. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { formatElectionReason } from '../../base/text/election-reason.ts';
+import { findLeaderLoss, formatElectionReason } from '../../base/text/election-reason.ts';
 import { formatCountWithNoun, formatPastTime, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
@@ -13,6 +13,7 @@ import {
   findObservedNode,
   formatEventTime,
   formatFaultList,
+  formatTimeBetween,
   isRaftEventOfType,
 } from './explanation-context.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
@@ -93,14 +94,23 @@ function whyRole(context: ExplanationContext, node: ObservedNode, status: Member
 
 function whyCampaigning(context: ExplanationContext, node: ObservedNode, status: MemberStatus): readonly Line[] {
   const { status: cluster } = context;
-  const elections = listEventsWithoutLeader(context.events, node.id).filter((event) => isRaftEventOfType(event, 'election'));
+  const events = listEventsWithoutLeader(context.events, node.id);
+  // The rounds of a former process do not count.
+  const own = events.slice(events.findLastIndex(({ action, kind }) => kind === 'process' && action === 'restart') + 1);
+  const elections = own.filter((event) => isRaftEventOfType(event, 'election'));
   // The first attempt has the cause, and a vote continues the attempt of its pre-vote.
   const [election] = elections;
   const failures = elections.filter(({ raft }) => raft.preVote).length - 1;
   const often = failures > 0 ? `, after ${formatCountWithNoun(failures, 'failed round')}` : '';
+  const loss = election === undefined || failures < 1 ? null : findLeaderLoss(election);
+  const reason =
+    election !== undefined && loss !== null && loss.silenceMs > 0
+      ? `no heartbeat from ${loss.leader} for ${formatTimeBetween(election.time - loss.silenceMs, context.wall)}`
+      : reasonOf(election?.raft.reason, node.id);
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);
-  const quorum = majority(listVoters(cluster).length);
+  // A node that is cut off has not learned of a change of the members.
+  const quorum = majority(status.configuration.voters.length || listVoters(cluster).length);
   const granted = new Set([...(status.votes?.granted ?? []), node.id]).size;
   const pre = status.role === 'pre-candidate';
   const down = cluster.nodes
@@ -108,8 +118,8 @@ function whyCampaigning(context: ExplanationContext, node: ObservedNode, status:
     .map(({ id }) => id);
   return [
     pre
-      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reasonOf(election?.raft.reason, node.id)}.`
-      : `${node.id} is a candidate in term ${status.term}${often}: ${reasonOf(election?.raft.reason, node.id)}.`,
+      ? `${node.id} asks for pre-votes for term ${status.term + 1}${often}: ${reason}.`
+      : `${node.id} is a candidate in term ${status.term}${often}: ${reason}.`,
     ...(blocked === null ? [] : [explainUnheardLeader(`${leader?.id}, the leader of term ${cluster.term},`, blocked)]),
     `It has ${granted} of the ${quorum} ${pre ? 'pre-votes' : 'votes'} that it needs.`,
     ...(down.length === 0 ? [] : [`${joinWithConjunction(down)} ${down.length === 1 ? 'is' : 'are'} down.`]),

@@ -7,6 +7,7 @@ import type { ClusterStatus } from '../../cluster/driver.ts';
 import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
+import { findHungMajority } from './hung-disks.ts';
 import { isLocal, mountMissingVolumes, recoverFromLostDisks, startNodes } from './remedies.ts';
 import {
   electionTimeoutMsOf,
@@ -75,17 +76,20 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
   };
 }
 
+/** A step with a condition is only an alternative, so it is never joined with others. */
+const isCommand = (step: RemedyStep, name: string): step is RemedyStep & { readonly type: 'command' } =>
+  step.type === 'command' && step.name === name && step.when === undefined;
+
 /** Drops repeated steps, and joins commands that take a set of nodes. `trust` can lose writes, so it comes last. */
 function mergeSteps({ faults }: ClusterStatus, steps: readonly RemedyStep[]): readonly RemedyStep[] {
   const distinct = [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
-  const argsOf = (name: string): readonly string[] =>
-    distinct.flatMap((step) => (step.type === 'command' && step.name === name ? step.args : []));
+  const argsOf = (name: string): readonly string[] => distinct.flatMap((step) => (isCommand(step, name) ? step.args : []));
   const healsAll = faults.length > 1 && argsOf('heal').length === faults.length;
   const joined = ['resume', 'restart'].filter((name) => argsOf(name).length > 0);
   const isTrust = (step: RemedyStep): boolean => step.type === 'command' && step.name === 'trust';
   return [
     ...(healsAll ? [runCommand('heal')] : []),
-    ...distinct.filter((step) => step.type !== 'command' || !(joined.includes(step.name) || (healsAll && step.name === 'heal'))),
+    ...distinct.filter((step) => !joined.some((name) => isCommand(step, name)) && !(healsAll && isCommand(step, 'heal'))),
     ...joined.map((name) => runCommand(name, argsOf(name).includes('all') ? 'all' : argsOf(name).join(','))),
   ].sort((a, b) => Number(isTrust(a)) - Number(isTrust(b)));
 }
@@ -208,6 +212,8 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
       ...no(`leader is known to ${list(reporting.map(({ id }) => id))}; ${list(unknown)} cannot be asked`),
       ignores: ['slow-disk', 'disk-full'],
     };
+  const hung = findHungMajority(cluster);
+  if (hung !== null) return { kind, nodes: hung.nodes, ...writesAre('stopped', hung.clause), ignores: ['slow-disk'] };
   const candidates = reporting
     .filter(({ status }) => status.role === 'candidate' || status.role === 'pre-candidate')
     .map(({ id, status }) => `${id} for T${status.term + (status.role === 'pre-candidate' ? 1 : 0)}`);

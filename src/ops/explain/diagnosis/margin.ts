@@ -5,7 +5,13 @@ import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { type ClusterConnectivity, faultsBlockingLink, mutuallyReachableNodes, withoutUnready } from '../connectivity.ts';
+import {
+  type ClusterConnectivity,
+  faultsBlockingLink,
+  listNodesWithBlockingFault,
+  mutuallyReachableNodes,
+  withoutUnready,
+} from '../connectivity.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
 import { isDiskStalled, isReporting, observeConnectivity } from './reports.ts';
 
@@ -17,6 +23,12 @@ export interface Margin extends ClusterConnectivity {
 export const hasBlockedDisk = (node: ObservedNode): boolean =>
   isReporting(node) && (node.status.fullDisk !== undefined || isDiskStalled(node));
 
+/** An idle node has not noticed the fault of its disk yet, but could not store the next write. */
+const listBlockedDisks = ({ faults, nodes }: ClusterStatus): readonly NodeId[] => [
+  ...nodes.filter(hasBlockedDisk).map(({ id }) => id),
+  ...listNodesWithBlockingFault(faults),
+];
+
 export function observeMargin(cluster: ClusterStatus): Margin {
   const links = withoutUnready(observeConnectivity(cluster), cluster);
   const outgoing = cluster.nodes.find(({ id }) => id === cluster.leader)?.status?.configuration.outgoing ?? [];
@@ -27,7 +39,8 @@ export function observeMargin(cluster: ClusterStatus): Margin {
     cluster.leader !== null &&
     status?.leader === null &&
     faultsBlockingLink(cluster, cluster.leader, id).length === 0;
-  const unfit = cluster.nodes.filter((node) => !isReporting(node) || hasBlockedDisk(node) || isAlone(node)).map(({ id }) => id);
+  const absent = cluster.nodes.filter((node) => !isReporting(node) || isAlone(node)).map(({ id }) => id);
+  const unfit = [...absent, ...listBlockedDisks(cluster)];
   return withoutNodes({ ...links, quorums: outgoing.length === 0 ? [links.voters] : [links.voters, outgoing] }, unfit);
 }
 

@@ -24,6 +24,9 @@ import type { DiagnosisContext } from './upkeep.ts';
 const idsOf = (nodes: readonly ObservedNode[]): readonly NodeId[] => nodes.map(({ id }) => id);
 const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
 
+/** On a busy machine a status can be seconds late, and a restart would only add to the load. */
+const WAIT_FOR_STATUS = byHand('wait, or lower the load of this machine');
+
 /** `explained`: nodes whose connections fail for a cause that has its own finding. */
 export function findUnreachableNodes(context: DiagnosisContext, explained: readonly string[]): readonly Finding[] {
   const cluster = context.status;
@@ -43,7 +46,8 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
   const finding = { severity: 'warn', nodes: [id], evidence } as const;
   if (unknown !== undefined) return { ...finding, kind: 'unknown', ...describeUnknown(cluster, node, unknown) };
   if (state === 'up' && silence !== undefined) {
-    const remedy = [isLocal(cluster) ? runCommand('restart', id) : restoreRoute(cluster, node, silence)];
+    const localStep = isSilentFailure(silence) ? WAIT_FOR_STATUS : runCommand('restart', id);
+    const remedy = [isLocal(cluster) ? localStep : restoreRoute(cluster, node, silence)];
     const text = `${id} cannot be asked from here, but its peers hear it: ${describeFailedRoute(node, silence)}.`;
     return { ...finding, kind: 'unknown', text, remedy };
   }
@@ -114,7 +118,11 @@ function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReaso
 function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {
   const { id, state } = node;
   const text = `The state of ${id} is unknown: ${describeFailedRoute(node, unknown)}.`;
-  if (isLocal(cluster) && state === 'up') return { text, remedy: [runCommand('restart', id)] };
+  if (isLocal(cluster) && state === 'up') {
+    const restart = runCommand('restart', id);
+    const lastResort = { ...restart, when: 'if it stays silent for a minute on an idle machine' };
+    return { text, remedy: isSilentFailure(unknown) ? [WAIT_FOR_STATUS, lastResort] : [restart] };
+  }
   const engine = foreignEngineOf(cluster);
   if (engine !== null) {
     const step = state === 'up' ? engine.gainAccess : `add an address that reaches ${id} to ${engine.addressFlag}`;

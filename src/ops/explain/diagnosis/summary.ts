@@ -42,14 +42,16 @@ export function describeNextStep({ remedy }: Finding, formatRemedy: RemedyFormat
   return `Next: ${formatRemedy(remedy.filter(({ when }) => when === undefined))}`;
 }
 
-/** Without `formatRemedy`, the line gives no advice. */
+/** Without `formatRemedy`, the line gives no advice. `isStopped`: the caller knows of an outage that may have no finding yet. */
 export function summarizeHealth(
   cluster: ClusterStatus,
   findings: readonly Finding[],
   formatRemedy?: RemedyFormat,
+  isStopped = false,
 ): HealthSummary {
   if (cluster.nodes.length === 0) return { severity: 'warn', texts: ['No node is known yet.'] };
-  const [first, second] = findings.filter((finding) => !isAdvice(finding));
+  const problems = findings.filter((finding) => !isAdvice(finding));
+  const [first, second] = isStopped && problems.length === 0 ? findings.filter(({ kind }) => kind === 'faults') : problems;
   if (first?.severity === 'error') {
     if (formatRemedy === undefined || first.remedy.length === 0)
       return { severity: 'error', texts: [describeFinding(first), first.text] };
@@ -60,7 +62,7 @@ export function summarizeHealth(
     };
   }
   const isAtRisk = findings.some(({ kind }) => RISKS.includes(kind));
-  const margin = isAtRisk ? { text: '', short: '' } : describeMargin(cluster, first !== undefined);
+  const margin = isAtRisk || isStopped ? { text: '', short: '' } : describeMargin(cluster, first !== undefined);
   if (first === undefined) {
     const text = cluster.nodes.length === 1 ? margin.text : `${describeLeadership(cluster)} ${margin.text}`;
     const routes = describeSecondHand(cluster).join(' ');
