@@ -34,7 +34,10 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   // In the debugger, an election is the subject and not an alarm.
   if (outage !== null && !(state.debug !== null && awaitsElection(status))) {
     const since = state.debug === null ? outage.from : null;
-    const length = since === null || state.wall - since < 1_000 ? '' : ` for ${formatAge(state.wall - since)}`;
+    const length =
+      since === null || state.wall - since < 1_000
+        ? ''
+        : ` for ${outage.isExact ? '' : 'at least '}${formatAge(state.wall - since)}`;
     const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(outage.reason, width)}`)];
     const left = parts.flatMap((part) => [part, span('  ')]).slice(0, -1);
     const isLive = plainText(label) === 'LIVE ';

@@ -69,7 +69,7 @@ function noticeRow(state: State, width: number, glyphs: Glyphs, wall: number): R
 
 function chooseHealth(state: State, isStopped: boolean): HealthSummary {
   // A lesson says itself what to do next.
-  if (state.lesson !== null) return summarizeHealth(state.status, findingsOf(state));
+  if (state.lesson !== null) return summarizeHealth(state.status, findingsOf(state), undefined, shownOutage(state) !== null);
   return (isStopped ? describeWayOut(state) : null) ?? healthOf(state, findingsOf(state));
 }
 

@@ -7,6 +7,7 @@ import { describeNextStep, type HealthSummary, summarizeHealth } from '../../ops
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
 import { listLiveFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
+import { whyWritesStop } from './outage.ts';
 import type { State } from './state.ts';
 
 export const findingsOf = memoize(['status', 'events', 'wall', 'now'], ({ events, ...moment }) =>
@@ -30,7 +31,8 @@ export const remedyTarget = ({ status, clusterFlags = {} }: ShownCluster): Advic
 
 /** The health of the cluster in one line, with a remedy as it is typed at the prompt. */
 export function healthOf(context: ShownCluster, findings: readonly Finding[]): HealthSummary {
-  return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)));
+  const isStopped = whyWritesStop(context.status) !== null;
+  return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)), isStopped);
 }
 
 export function nextStepOf(context: ShownCluster, finding: Finding): string {
@@ -48,14 +50,18 @@ export function describeWayOut(state: State): HealthSummary | null {
   return { severity: 'error', texts: [first, ...rest, next] };
 }
 
-/** Nodes that are down for the same reason share one finding: `n3, n4 and n5 are down.` */
+/** Nodes that are down for the same reason share one finding: `n3, n4 and n5 are down.` So do hung disks. */
 export function listCauses({ causes = [], kind }: Finding, findings: readonly Finding[]): readonly Finding[] {
   const down = findings.filter((each) => each.kind === 'node-down' && each.severity !== 'info');
   const all = causes.length === 0 && kind === 'no-leader' ? down : causes;
-  return [...Map.groupBy(all, (each) => each.nodeState ?? each)].flatMap(([nodeState, group]) => {
+  const keyOf = (each: Finding): unknown => (each.kind === 'disk-stalled' ? each.kind : (each.nodeState ?? each));
+  return [...Map.groupBy(all, keyOf).values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined || group.length === 1) return group;
     const [nodes, faults] = [group.flatMap((each) => each.nodes), new Set(group.flatMap((each) => each.faults ?? []))];
-    return { ...first, nodes, faults: [...faults], text: `${joinWithConjunction(nodes)} are ${nodeState}.` };
+    const names = joinWithConjunction(nodes);
+    const text =
+      first.kind === 'disk-stalled' ? `The disks of ${names} hang or are very slow.` : `${names} are ${first.nodeState}.`;
+    return { ...first, nodes, faults: [...faults], text };
   });
 }

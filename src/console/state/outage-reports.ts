@@ -35,12 +35,13 @@ export function shownOutage(state: State): Outage | null {
 
 export function reportOutages(state: State): State {
   if (state.replay || state.debug !== null) return state;
-  const { from = null, to = null, reason } = listOutages(state.metrics.phases).at(-1) ?? {};
+  const outage = listOutages(state.metrics.phases).at(-1);
   const known = reported.get(state);
-  if (from === null || to === known.to) return state;
+  if (outage?.from == null || outage.to === known.to) return state;
+  const { from, to, reason } = outage;
   const note = { kind: 'note', fault: null } as const;
   if (to !== null) {
-    const text = `writes resume after ${formatOutageLength(from, to)}`;
+    const text = `writes resume after ${formatOutageLength(outage)}`;
     return addOwnEvent(reported.set(state, { to }), { ...note, time: state.wall, severity: 'info', text });
   }
   if (from <= known.from || state.wall - from < LASTING_MS) return state;

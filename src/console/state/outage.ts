@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.ts';
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 import { computeConnectivity, countReachableVotes } from '../../ops/explain/connectivity.ts';
 import { findOutage } from '../../ops/explain/diagnosis/availability.ts';
+import { findHungMajority } from '../../ops/explain/diagnosis/hung-disks.ts';
 import { isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
@@ -40,6 +41,8 @@ function findReason(cluster: ClusterStatus): string | null {
     nodes.some(
       ({ id, state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
     );
+  const hung = outage?.kind === 'quorum' ? null : findHungMajority(cluster);
+  if (hung !== null) return hung.clause;
   if (outage?.kind === 'quorum' || outage?.kind === 'no-commit' || (outage?.kind === 'no-leader' && !isUnsure))
     return outage.clause ?? null;
   const leader = findLeaderNode(cluster);

@@ -1,7 +1,7 @@
 /** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. */
 
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { actionTypeOf } from '../../ops/explain/node-texts.ts';
@@ -26,7 +26,7 @@ export interface PredictionOutcome {
   readonly observed: string;
   /** Observed effects of the fault that contradict its forecast; empty unless the verdict is `broken`. */
   readonly wrong: readonly string[];
-  /** Whether writes were stopped when the observation ended. */
+  /** Whether the outage that `observed` names continues. */
   readonly isStopped: boolean;
 }
 
@@ -41,8 +41,10 @@ interface Observation {
   readonly written: readonly number[];
   /** Whether the leader had uncommitted entries when the observation of the fault ended. */
   readonly waits: boolean;
-  /** The newest outage that lasted beyond the beginning of the fault. */
+  /** The newest outage during the observation. It may last longer. */
   readonly outage: Outage | null;
+  /** Whether writes were stopped when the observation ended. */
+  readonly endsStopped: boolean;
   /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
   readonly steady: boolean;
 }
@@ -83,8 +85,11 @@ function observe(prediction: Prediction, { events, phases }: ClusterHistory, wal
   const written = growthTimes(samples, 'revision');
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
   // An outage that begins at the end of the observation belongs to the next fault.
-  const outage = listOutages(phases, end < wall ? end - 1 : end).findLast(({ to }) => to === null || to > since) ?? null;
-  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outage, steady };
+  const isDuring = ({ cause, from, to }: Outage): boolean =>
+    cause?.id === prediction.fault.id || ((to === null || to > since) && (from === null || from < end || end === wall));
+  const outage = listOutages(phases).findLast(isDuring) ?? null;
+  const endsStopped = outage !== null && (outage.to === null || outage.to > end);
+  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outage, endsStopped, steady };
 }
 
 function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
@@ -97,8 +102,14 @@ function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'
  */
 function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
-  if (event.kind === 'process') return event.node !== null && !fault.nodes.includes(event.node);
+  if (event.kind === 'process') return event.node !== null && !isEffectOf(fault, event.node, event.action);
   return event.kind === 'command' && event.fault === null && INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '');
+}
+
+/** Whether a fault explains what has happened to the process of a node. A node stops by itself when its disk fails. */
+function isEffectOf({ kind, nodes }: ActiveFault, node: NodeId, action: string | undefined): boolean {
+  if (!nodes.includes(node)) return false;
+  return action === 'pause' ? kind === 'pause' : ['kill', 'power-loss', 'disk'].includes(kind);
 }
 
 function contradictions(seen: Observation): readonly string[] {
@@ -115,15 +126,16 @@ function contradictions(seen: Observation): readonly string[] {
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
     deviations.push(`${first.node} was not expected to win`);
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  if (stops && seen.outage?.to !== null && seen.grown.some((at) => at > fault.since + GRACE_MS))
-    deviations.push('writes continued');
+  if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS)) deviations.push('writes continued');
   if (!stops && isLongOutage(seen)) deviations.push('writes stopped');
   return deviations;
 }
 
 function isLongOutage({ prediction: { fault, forecast }, outage, end }: Observation): boolean {
   if (outage === null) return false;
-  return (outage.to ?? end) - Math.max(outage.from ?? 0, fault.since) > Math.max(SETTLED_MS, forecast.withinMs + GRACE_MS);
+  return (
+    Math.min(outage.to ?? end, end) - Math.max(outage.from ?? 0, fault.since) > Math.max(SETTLED_MS, forecast.withinMs + GRACE_MS)
+  );
 }
 
 function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
@@ -140,8 +152,8 @@ function verdictOf(seen: Observation, wrong: readonly string[], wall: number): P
 }
 
 /** Whether an outage, or a gap in frequent commits, has not ended yet, so that its length cannot be reported. */
-function isInGap({ end, grown, steady, waits, outage }: Observation): boolean {
-  if (outage?.to === null) return true;
+function isInGap({ end, grown, steady, waits, endsStopped }: Observation): boolean {
+  if (endsStopped) return true;
   return steady && waits && end - (grown.at(-1) ?? end) >= STEADY_GAP_MS;
 }
 
@@ -161,12 +173,13 @@ function commitsText(seen: Observation): string {
   const { prediction, grown, end, steady, written, outage } = seen;
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
-  if (outage !== null)
-    return `writes ${outage.to === null ? 'stopped' : 'paused'} for ${formatOutageLength(outage.from ?? since, outage.to ?? end)}`;
-  if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped') {
-    if (after.length > 0) return 'commits continued';
-    return `no commit for ${formatTimeBetween(Math.max(since, grown.at(-1) ?? since), end)}`;
+  if (outage?.to === null) return 'writes are stopped';
+  if (outage !== null) {
+    const length = formatOutageLength(outage);
+    return `writes ${seen.endsStopped ? 'stopped' : 'paused'}${length === null ? '' : ` for ${length}`}`;
   }
+  if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped')
+    return after.length > 0 ? 'commits continued' : 'no commits';
   if (!grown.some((at) => at > since)) {
     if (end - since < SETTLED_MS) return '';
     return steady ? 'no more commits' : 'no writes meanwhile';

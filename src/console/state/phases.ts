@@ -5,11 +5,13 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
+import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
-import { isLoading, isReporting, MAX_WAIT_MS } from '../../ops/explain/diagnosis/reports.ts';
+import { isLoading, isReporting } from '../../ops/explain/diagnosis/reports.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { listBriefFaults } from '../../ops/explain/recent-faults.ts';
 import { isCutOff, whyWritesStop } from './outage.ts';
+import { FAULT_SEEN_MS, findOutageStart, type OutageEvidence, type OutageStart } from './outage-start.ts';
 
 /** A time without a change of the leader, of the faults, or of why writes fail. It lasts until the next one begins. */
 export interface Phase {
@@ -20,9 +22,11 @@ export interface Phase {
   /** Why writes are stopped; null if they are not. */
   readonly reason: string | null;
   readonly faults: readonly ActiveFault[];
+  /** Only in the first phase of an outage. */
+  readonly start?: OutageStart & Pick<OutageEvidence, 'seenAt' | 'previousAt'>;
 }
 
-export interface Outage {
+export interface Outage extends Omit<OutageStart, 'at'> {
   /** Null if it began before the console's first status. */
   readonly from: number | null;
   /** Null while it continues. */
@@ -37,8 +41,6 @@ interface Evidence {
 }
 
 const MAX_PHASES = 1_000;
-/** The list of faults is polled, so the console learns of a fault up to this long after it began. */
-const FAULT_SEEN_MS = 1_500;
 
 const keyOf = ({ leader, term, reason, faults }: Phase): string =>
   [leader, term, reason, ...faults.flatMap(({ id, since }) => [id, since])].join();
@@ -67,84 +69,69 @@ export function addPhase(
   };
   if (last === undefined) return [phase];
   if (keyOf(last) === keyOf(phase)) return phases;
-  const seenSince = Math.min(at, evidence.previousAt) - FAULT_SEEN_MS;
-  const earliest = Math.max(last.at, Math.min(seenSince, (findLeaderFault(last, faults)?.since ?? at) - 1));
-  const added =
-    phase.term > last.term ? dateElection(last, phase, cluster, earliest, evidence) : [datePhase(last, phase, cluster, earliest)];
-  return dateLeaderLoss([...phases, ...added].slice(-MAX_PHASES), faults, evidence.events);
+  const added = phase.term > last.term ? addElection(last, phase, cluster, evidence) : [dateFault(last, phase)];
+  return dateOutage([...phases, ...added].slice(-MAX_PHASES), { ...evidence, cluster, faults, wall: at });
 }
 
-const STOPPING_FAULTS: readonly ActiveFault['kind'][] = ['kill', 'power-loss', 'pause', 'isolate'];
-
-const findLeaderFault = ({ at, leader }: Phase, faults: readonly ActiveFault[]): ActiveFault | undefined =>
-  faults.findLast(({ kind, nodes, since }) => since >= at && STOPPING_FAULTS.includes(kind) && nodes.some((id) => id === leader));
-
-/** A busy console may see an outage seconds late, and its cause later still. So the newest outage is dated again with each phase. */
-function dateLeaderLoss(
-  phases: readonly Phase[],
-  faults: readonly ActiveFault[],
-  events: readonly ClusterEvent[],
-): readonly Phase[] {
-  const index = phases.findLastIndex(({ reason }, i) => reason !== null && phases[i - 1]?.reason === null);
-  const [before, first] = [phases[index - 1], phases[index]];
-  if (before === undefined || first === undefined) return phases;
-  const candidacy = events.find(
-    ({ raft, time }) => raft?.type === 'role' && raft.role === 'candidate' && raft.term > before.term && time >= before.at,
-  );
-  const at = findLeaderFault(before, faults)?.since ?? candidacy?.time ?? first.at;
-  return at < first.at ? phases.with(index, { ...first, at }) : phases;
-}
-
-function datePhase(last: Phase, phase: Phase, cluster: ClusterStatus, earliest: number): Phase {
-  const waitMs = findLeaderNode(cluster)?.status?.commitWaitMs ?? 0;
-  const begins = last.reason === null && phase.reason !== null;
-  if (begins && waitMs >= MAX_WAIT_MS) return { ...phase, at: Math.max(last.at, phase.at - waitMs) };
-  if (last.reason !== null && phase.reason === null) return phase;
-  // A fault can be listed before its effect is seen. The last phase then began with it.
-  // Writes continue for a while on a bad disk or clock, and a fault of clients never stops them.
-  const causes = begins
-    ? phase.faults.filter(({ kind }) => [...STOPPING_FAULTS, 'partition', 'link'].includes(kind))
-    : phase.faults;
-  const fault = causes.findLast(({ since }) => (since > earliest || (begins && since === earliest)) && since < phase.at);
-  return { ...phase, at: fault?.since ?? phase.at };
+/** A phase that only adds a fault began with that fault. */
+function dateFault(last: Phase, phase: Phase): Phase {
+  if ((last.reason === null) !== (phase.reason === null)) return phase;
+  return { ...phase, at: phase.faults.findLast(({ since }) => since > last.at && since < phase.at)?.since ?? phase.at };
 }
 
 /** If a leader was lost and replaced between two statuses, the result begins with the outage that neither of them shows. */
-function dateElection(
-  last: Phase,
-  phase: Phase,
-  cluster: ClusterStatus,
-  earliest: number,
-  { events, previousAt }: Evidence,
-): readonly Phase[] {
+function addElection(last: Phase, phase: Phase, cluster: ClusterStatus, { events, previousAt }: Evidence): readonly Phase[] {
   const win = events.findLast(({ raft }) => raft?.type === 'role' && raft.role === 'leader' && raft.term === phase.term);
   // The clock of another machine may differ from the console's.
   const elected = { ...phase, at: clamp(win?.time ?? phase.at, Math.min(phase.at, Math.max(last.at, previousAt)), phase.at) };
   const former = cluster.nodes.find(({ id }) => id === last.leader);
-  if (last.reason !== null || former === undefined || (isReporting(former) && !isCutOff(cluster, former.id))) return [elected];
-  const fault = phase.faults.findLast(({ since }) => since >= earliest && since < elected.at);
-  const campaign = events.find(({ raft, time }) => raft?.type === 'election' && raft.term > last.term && time >= earliest);
-  const at = fault?.since ?? campaign?.time ?? elected.at;
-  return at < elected.at
-    ? [{ ...phase, at, leader: null, term: 0, reason: `the leader ${former.id} is lost` }, elected]
-    : [elected];
+  if (last.reason !== null || former === undefined) return [elected];
+  const campaign = events.findLast(
+    ({ node, raft, time }) =>
+      time >= last.at && node === phase.leader && raft?.type === 'election' && raft.preVote && raft.term === phase.term,
+  );
+  const wasSilent = campaign !== undefined && (findLeaderLoss(campaign)?.silenceMs ?? 0) > 0;
+  if (isReporting(former) && !isCutOff(cluster, former.id) && !wasSilent) return [elected];
+  return [{ ...elected, leader: null, term: 0, reason: `the leader ${former.id} is lost` }, elected];
 }
 
-/** The outages as they were known at the time `until`, oldest first. */
-export function listOutages(phases: readonly Phase[], until = Number.POSITIVE_INFINITY): readonly Outage[] {
+/** The cause of an outage may be reported after the outage itself. So each of its phases dates it again, until that is exact. */
+function dateOutage(phases: readonly Phase[], evidence: Omit<OutageEvidence, 'before' | 'seenAt'>): readonly Phase[] {
+  const index = phases.findLastIndex(({ reason }, i) => reason !== null && phases[i - 1]?.reason === null);
+  const [before, first] = [phases[index - 1], phases[index]];
+  const isOver = phases.slice(index, -1).some(({ reason }) => reason === null);
+  if (before === undefined || first === undefined || isOver || first.start?.cause) return phases;
+  const { seenAt = first.at, previousAt = Math.min(first.at, evidence.previousAt) } = first.start ?? {};
+  const start = findOutageStart({ ...evidence, before, seenAt, previousAt });
+  const isBetter = start.cause !== null || (!first.start?.isExact && (start.isExact || start.at <= first.at));
+  return isBetter ? phases.with(index, { ...first, at: start.at, start: { ...start, seenAt, previousAt } }) : phases;
+}
+
+/** Oldest first. */
+export function listOutages(phases: readonly Phase[]): readonly Outage[] {
   const outages: Outage[] = [];
-  for (const [i, { at, reason }] of phases.entries()) {
-    if (at > until) break;
+  for (const [i, { at, reason, start }] of phases.entries()) {
     const open = outages.at(-1)?.to === null ? outages.pop() : undefined;
     if (open !== undefined) outages.push(reason === null ? { ...open, to: at } : { ...open, reason });
-    else if (reason !== null) outages.push({ from: i === 0 ? null : at, to: null, reason });
+    else if (reason !== null)
+      outages.push({
+        from: i === 0 ? null : at,
+        to: null,
+        reason,
+        cause: start?.cause ?? null,
+        isExact: start?.isExact ?? false,
+      });
   }
   return outages;
 }
 
-export function findOpenOutage(phases: readonly Phase[], at?: number): Outage | null {
-  const last = listOutages(phases, at).at(-1);
+export function findOpenOutage(phases: readonly Phase[]): Outage | null {
+  const last = listOutages(phases).at(-1);
   return last?.to === null ? last : null;
 }
 
-export const formatOutageLength = (from: number, to: number): string => `${Math.max(0.1, (to - from) / 1_000).toFixed(1)} s`;
+/** `2.4 s` or `at least 2.4 s`; null for an outage that continues, or whose beginning is unknown. */
+export function formatOutageLength({ from, to, isExact }: Outage): string | null {
+  if (from === null || to === null) return null;
+  return `${isExact ? '' : 'at least '}${Math.max(0.1, (to - from) / 1_000).toFixed(1)} s`;
+}

@@ -1,6 +1,7 @@
 /** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
 
 import type { NodeId } from '../../base/brand.ts';
+import { majority } from '../../base/majority.ts';
 import { clamp } from '../../base/numbers.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
@@ -13,6 +14,7 @@ import type { ElectionStep } from '../../ops/explain/election-steps.ts';
 import { isCandidacy } from '../../ops/explain/explanation-context.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
 import { countLaggingEntries, doesClusterReportLogEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
+import { isOvertaken } from '../../ops/explain/recent-faults.ts';
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -118,6 +120,12 @@ function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phra
   if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null))) return { texts: ['majority'], style: 'warn' };
   if (hasQuorum && leads) return { texts: ['majority: serves reads and writes', 'majority: serves', 'majority'], style: 'good' };
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
+  const { running, voters } = observeConnectivity(status);
+  const members = nodes.filter(({ id }) => voters.includes(id));
+  if (members.length >= majority(voters.length)) {
+    const share = `${members.filter(({ id }) => running.has(id)).length} of ${members.length} run`;
+    return { texts: [`majority, but only ${share}`, `only ${share}`, share], style: 'warn' };
+  }
   return { texts: [`minority: cannot ${leads ? 'commit' : 'elect a leader'}`, 'minority: cut off', 'minority'], style: 'warn' };
 }
 
@@ -263,7 +271,7 @@ function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
     return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
   }
   const fault = status.faults.findLast(
-    ({ kind, nodes }) => nodes.includes(node.id) && kind !== 'partition' && kind !== 'isolate',
+    (each) => each.nodes.includes(node.id) && each.kind !== 'partition' && each.kind !== 'isolate' && !isOvertaken(each, node),
   );
   if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;

@@ -166,10 +166,11 @@ function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor:
     const seconds = Math.floor(end / 1_000) - Math.floor((start + x * COLUMN_MS) / 1_000);
     return seconds === 0 ? 'now' : `-${seconds} s`;
   };
-  const gaps = listOutages(phases).flatMap(({ from: at, to: until }): readonly Label[] => {
+  const gaps = listOutages(phases).flatMap((outage): readonly Label[] => {
+    const { from: at, to: until } = outage;
     // The header has the length of an outage that continues.
     if (at === null || until === null || until < start || at >= start + columns.length * COLUMN_MS) return [];
-    const text = span(`no writes for ${formatOutageLength(at, until)}`, 'bad');
+    const text = span(`no writes for ${formatOutageLength(outage)}`, 'bad');
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });

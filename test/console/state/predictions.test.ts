@@ -116,7 +116,7 @@ describe('the forecast of a fault', () => {
   it('does not take a late report of earlier commits for writes during an outage', () => {
     const both = [set('kill n1,n2')];
     const frames: readonly Frame[] = [...BUSY, [80, at(115, both, null)], [1_500, at(118, both, null)]];
-    expect(judged(frames, 3_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.0 s' });
+    expect(judged(frames, 3_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes are stopped' });
   });
 
   it('waits for the first commit of the new leader, and counts the whole election as a gap', () => {
@@ -145,7 +145,7 @@ describe('the forecast of a fault', () => {
   });
 
   it('stays open until there is evidence', () => {
-    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'writes stopped for 0.1 s' });
+    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'writes are stopped' });
   });
 
   it.each([
@@ -162,7 +162,7 @@ describe('the forecast of a fault', () => {
     expect(judged(stopped, 3_000)).toMatchObject({
       verdict: 'kept',
       predicted: 'no quorum: writes stop',
-      observed: 'no election, writes stopped for 2.9 s',
+      observed: 'no election, writes are stopped',
     });
     const on: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3')], [1_500, at(118, both, 'n3')]];
     expect(judged(on, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['writes continued'] });
@@ -219,7 +219,7 @@ describe('the forecast of a fault', () => {
       [3_200, at(120, paused, 'n1')],
       [3_400, at(122, [], 'n1')],
     ];
-    expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.0 s' });
+    expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.2 s' });
   });
 
   it('is not made for a fault whose start was not seen', () => {

@@ -8,7 +8,11 @@ import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
 import { fakeClusterStatus, fakeEvent, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
 
 const healthy = fakeClusterStatus(3);
-const killed = { ...withNode(healthy, 'n1', { state: 'down' }), leader: null, faults: [fakeFault(1, 'kill n1')] };
+const killed = {
+  ...withNode(healthy, 'n1', { state: 'down' }),
+  leader: null,
+  faults: [fakeFault(1, 'kill n1', { since: 30_200 })],
+};
 const elected = { ...withNode(killed, 'n2', {}, { role: 'leader', term: asTerm(2) }), leader: asNodeId('n2') };
 const phases = (
   [
@@ -39,8 +43,12 @@ it('carries the cursor of time travel, scrolls back to it, and shows nothing aft
 });
 
 it('knows since when writes are stopped', () => {
-  expect([10_000, 31_000, 40_000].map((at) => findOpenOutage(phases, at)?.from)).toEqual([undefined, 30_200, undefined]);
-  expect(findOpenOutage(addPhase([], killed, 0), 1_000)?.from).toBeNull();
+  expect([10_000, 31_000, 40_000].map((at) => findOpenOutage(phases.filter((phase) => phase.at <= at))?.from)).toEqual([
+    undefined,
+    30_200,
+    undefined,
+  ]);
+  expect(findOpenOutage(addPhase([], killed, 0))?.from).toBeNull();
 });
 
 it('says why writes stop, and nothing while the leader may be a node that has not answered', () => {
