@@ -1,64 +1,14 @@
 /** Plays the fault menu on simulated nodes. Whatever the console says must be true, in every view. */
 
 import { expect, it } from 'vitest';
-import type { NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
-import { classifyStatusChange } from '../../src/console/frame/status-change.ts';
-import { buildFaultMenu, type FaultMenuItem } from '../../src/console/panes/fault-menu/items.ts';
+import type { FaultMenuItem } from '../../src/console/panes/fault-menu/items.ts';
 import { listOutages } from '../../src/console/state/phases.ts';
-import { findFalseEvents } from '../support/frame-rules.ts';
-import { FRAME_MS, LocalConsole } from '../support/local-console.ts';
-import { RUNS_FULL_SEARCHES, RUNS_LONG_SEARCHES, searchCases, searchSize } from '../support/search-size.ts';
-import { checkAdvice, checkOverview, checkSettledViews, readView, readWhy } from '../support/view-rules.ts';
-
-/** An election is over after the first time. A start, a stall and the findings about a disk take the second. */
-const [SETTLE_MS, SLOW_SETTLE_MS] = [searchSize(4_400, 1_200), searchSize(5_400, 4_000)];
-const TIMEOUT_MS = 120_000;
-
-class Play {
-  readonly cluster: LocalConsole;
-  readonly claims = new Set<string>();
-
-  constructor(cluster: LocalConsole) {
-    this.cluster = cluster;
-    let before = cluster.session.state.status;
-    cluster.onFrame = () => {
-      const { status } = cluster.session.state;
-      this.note(checkAdvice(cluster));
-      if (RUNS_FULL_SEARCHES || classifyStatusChange(before, status) === 'state') this.note(checkOverview(cluster));
-      before = status;
-    };
-  }
-
-  note(claims: Iterable<string>): void {
-    for (const claim of claims) this.claims.add(claim);
-  }
-
-  find(role: string): NodeId {
-    return this.cluster.status.nodes.find(({ status }) => status?.role === role)?.id ?? expect.fail(`There is no ${role}.`);
-  }
-
-  /** The hidden items change the members, and are not faults. */
-  menu(node: NodeId): readonly FaultMenuItem[] {
-    return buildFaultMenu(this.cluster.session.state, [node]).filter(({ isHidden }) => !isHidden);
-  }
-
-  async run(line: string): Promise<void> {
-    const { cluster } = this;
-    await cluster.type(line);
-    const isSlow = cluster.starts.size > 0 || /^stall|--(slow|hang|full)/.test(line);
-    await cluster.pass(isSlow ? SLOW_SETTLE_MS : SETTLE_MS);
-    this.note([...checkOverview(cluster), ...checkSettledViews(cluster)]);
-  }
-
-  async finish(): Promise<void> {
-    if (RUNS_LONG_SEARCHES) await this.cluster.pass(55_000, 5_000);
-    this.note(findFalseEvents(this.cluster.events));
-    if (this.claims.size > 0) expect.fail([...this.claims].join('; '));
-  }
-}
-
-const open = async (seed = 1): Promise<Play> => new Play(await LocalConsole.open(seed));
+import { open, TIMEOUT_MS } from '../support/fault-play.ts';
+import { checkSpares, followAdvice } from '../support/figure-rules.ts';
+import { FRAME_MS, type LocalConsole } from '../support/local-console.ts';
+import { RUNS_LONG_SEARCHES, searchCases, searchSize } from '../support/search-size.ts';
+import { readView, readWhy } from '../support/view-rules.ts';
 
 /** Holds what the console has said of one item against what then happened. */
 function* checkAccount(
@@ -98,6 +48,23 @@ it.each(searchCases(ITEMS, ONCE_EACH))(
     // The fault has added its end to the menu: restart, resume or heal.
     const end = role === 'leader' ? 'undo' : play.menu(node).find((each) => menu.every((old) => old.key !== each.key))?.line;
     if (cluster.status.faults.length > 0) await play.run(end ?? 'heal');
+    await play.finish();
+  },
+  TIMEOUT_MS,
+);
+
+const SPARE_CASES = ITEMS.flatMap((item) => [true, false].map((isIdle) => ({ ...item, isIdle })));
+
+it.each(
+  RUNS_LONG_SEARCHES ? SPARE_CASES : SPARE_CASES.filter(({ key, role, isIdle }) => key === 'w' && role === 'follower' && isIdle),
+)(
+  'survives as many failures as it says after $label on a $role (idle: $isIdle)',
+  async ({ key, role, isIdle }) => {
+    const play = await open();
+    play.cluster.isIdle = isIdle;
+    await play.cluster.type(play.menu(play.find(role)).find((each) => each.key === key)?.line ?? expect.fail(key));
+    await play.settle(6_000);
+    play.note(await checkSpares(play.cluster));
     await play.finish();
   },
   TIMEOUT_MS,
@@ -150,6 +117,7 @@ it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
       lines.push(line);
       await play.run(line);
     }
+    if (seed % 2 === 0) play.note(await followAdvice(play.cluster));
     while (play.cluster.status.faults.length > 0) await play.run(`heal ${pick(play.cluster.status.faults).id}`);
     if (play.claims.size > 0) play.note([`after ${lines.join(' and ')}`]);
     await play.finish();

@@ -1,6 +1,6 @@
 /**
  * The console on simulated nodes, which it sees as it sees the processes of a local cluster on a slow machine: a start takes three
- * seconds, and a stalled process looks like a running one. The public fields hold what really happened.
+ * seconds, a stalled process looks like a running one, and a signal from outside is noticed late. The public fields hold what really happened.
  */
 
 import { vi } from 'vitest';
@@ -16,6 +16,7 @@ import {
   type ObservedNode,
 } from '../../src/ops/cluster/driver.ts';
 import { FaultController } from '../../src/ops/cluster/faults/fault-controller.ts';
+import { dateHeal, describeRunChange } from '../../src/ops/cluster/watch/change-events.ts';
 import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { judgeSilentNode, NO_ANSWER } from '../../src/ops/cluster/watch/silent-nodes.ts';
 import { ClusterStatusStore } from '../../src/ops/cluster/watch/status-store.ts';
@@ -27,6 +28,10 @@ export const FRAME_MS = 200;
 const START = { spawnedMs: 300, silentMs: 2_400, servesMs: 3_000, dialedMs: 3_500 };
 /** The first processes are taken to have run for this long, so that they do not count as starting. */
 const FIRST_UPTIME_MS = 60_000;
+/** A process that was frozen from outside is looked at after this time, or when an election begins. */
+const NOTICED_MS = 1_400;
+/** A node reports a stall of its event loop for this long. */
+const STALL_WINDOW_MS = 30_000;
 const EXIT_REASON = '/demo/data/wal/1.log: EIO: i/o error, fdatasync. Check the disk and the permissions.';
 
 const { control } = VirtualFaultHost.prototype;
@@ -36,16 +41,22 @@ export class LocalConsole {
   readonly session: ConsoleSession;
   /** The events of the nodes. A command in a new process knows no others. */
   readonly events: ClusterEvent[] = [];
-  /** The times at which the commit index was seen to grow. Every frame sends a write. */
+  /** The times at which the commit index was seen to grow. Every frame sends a write, unless the cluster is idle. */
   readonly commits: number[] = [];
   /** The nodes that do not serve yet, with the time of their start. */
   readonly starts = new Map<NodeId, number>();
+  /** The running nodes whose statuses do not arrive. */
+  readonly late = new Set<NodeId>();
+  isIdle = false;
   status: ClusterStatus;
   onFrame: () => void = () => {};
   readonly #statuses: ClusterStatusStore;
   /** The id of a restarted process is the time of its start. */
   readonly #pids = new Map<NodeId, number>();
   readonly #host: VirtualFaultHost;
+  /** The times at which nodes were frozen from outside. */
+  readonly #frozen = new Map<NodeId, number>();
+  readonly #stalls = new Map<NodeId, { readonly ms: number; readonly until: number }>();
   #sent = 0;
   #commitIndex = 0;
 
@@ -61,6 +72,7 @@ export class LocalConsole {
     });
     host.control = async (id, verb) => {
       if (verb === 'kill' || verb === 'stop') this.starts.delete(id);
+      this.#thaw(id);
       if (verb !== 'start') return control.call(host, id, verb);
       words.forget(id);
       this.starts.set(id, env.now);
@@ -96,7 +108,7 @@ export class LocalConsole {
     for (let left = ms; left > 0; left -= frameMs) {
       const leader = this.env.driver.leader();
       const route = { deadlineMs: frameMs, retry: false };
-      if (leader !== null)
+      if (leader !== null && !this.isIdle)
         this.env.driver.kv.call('kv.put', { key: 'key', value: 'x' }, { ...route, node: leader }).catch(() => {});
       await this.env.pass(frameMs / 2);
       for (const [id, since] of this.starts) {
@@ -107,6 +119,53 @@ export class LocalConsole {
       await this.env.pass(frameMs / 2);
       this.#draw();
     }
+  }
+
+  /** Sends a signal to a process, of which no ledger knows. */
+  signal(id: NodeId, verb: 'kill' | 'pause' | 'resume'): void {
+    this.#thaw(id);
+    if (verb === 'pause') this.#frozen.set(id, this.env.now);
+    void control.call(this.#host, id, verb);
+  }
+
+  /** Whether a node is frozen, and the console cannot know that yet. */
+  get hasHiddenPause(): boolean {
+    return this.status.nodes.some(({ id, state }) => state === 'up' && this.#frozen.has(id));
+  }
+
+  #thaw(id: NodeId): void {
+    const since = this.#frozen.get(id);
+    if (since !== undefined) this.#stalls.set(id, { ms: this.env.now - since, until: this.env.now + STALL_WINDOW_MS });
+    this.#frozen.delete(id);
+  }
+
+  /** Returns at once. The new process starts as slowly as any other. */
+  addMember(id: NodeId): void {
+    const action = { type: 'add-member', node: id, address: null, out: null, staysLearner: false, force: true } as const;
+    this.env.driver.act(action).catch(() => {});
+    void this.#host.control(id, 'kill');
+    void this.#host.control(id, 'start');
+    this.#statuses.replaceNodes(this.env.driver.status().nodes);
+  }
+
+  #report(
+    node: NodeId | null,
+    kind: ClusterEvent['kind'],
+    fields: Pick<ClusterEvent, 'severity' | 'text' | 'time'> & Partial<ClusterEvent>,
+  ): void {
+    this.events.push({ seq: 1_000_000 + this.events.length, node, kind, fault: null, ...fields });
+  }
+
+  #reportProcess(old: ObservedNode, next: Pick<ObservedNode, 'state' | 'pid'>): void {
+    const [{ now }, cluster] = [this.env, this.#statuses.status];
+    if (old.status === null && old.pid === null && !this.starts.has(old.id)) return;
+    if (old.pid !== null && next.pid !== old.pid) {
+      const kill = cluster.faults.findLast(({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(old.id));
+      this.#report(old.id, 'process', { severity: 'warn', text: `ended (pid ${old.pid})`, time: kill?.since ?? now });
+    }
+    const { events, outsidePause } = describeRunChange(old, next, { cluster, events: this.events, wall: now, now });
+    for (const event of events) this.#report(old.id, 'process', event);
+    if (outsidePause !== undefined) this.#statuses.addOutsidePause(outsidePause);
   }
 
   /** Runs a command from the prompt, and confirms it if the console asks. */
@@ -126,23 +185,30 @@ export class LocalConsole {
     const { driver, now } = this.env;
     const own = faults.filter(({ nodes }) => nodes.includes(id)).map(({ action }) => action);
     const startMs = now - (this.starts.get(id) ?? now);
-    const isStalled = real === 'paused' && own.every(({ type }) => type !== 'pause');
+    const frozenAt = this.#frozen.get(id) ?? Number.POSITIVE_INFINITY;
+    const isNoticed =
+      now - frozenAt > NOTICED_MS || this.events.some(({ raft, time }) => time > frozenAt && raft?.type === 'election');
+    const isStalled = real === 'paused' && !isNoticed && own.every(({ type }) => type !== 'pause');
     const state = isStalled || startMs >= START.spawnedMs ? 'up' : real;
     const statuses = this.#statuses;
-    statuses.updateProcess(id, { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) }, false);
+    const [old, process] = [statuses.node(id), { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) }];
+    statuses.updateProcess(id, process, false);
+    if (old !== null && (old.state !== state || old.pid !== process.pid)) this.#reportProcess(old, process);
     if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
     else if (own.some((action) => action.type === 'disk' && action.effect.fail !== null))
       statuses.updateNode(id, { exitReason: EXIT_REASON });
-    if (startMs >= START.silentMs) statuses.updateNode(id, { silence: NO_ANSWER });
+    if (startMs >= START.silentMs || this.late.has(id)) statuses.updateNode(id, { silence: NO_ANSWER });
     const status = driver.reportedStatus(id);
-    if (status === null) return;
+    if (status === null || this.late.has(id)) return;
+    const stall = this.#stalls.get(id);
+    const loopDelay = stall !== undefined && now < stall.until ? { p99Ms: stall.ms, maxMs: stall.ms } : status.loopDelay;
     const wallTime = own.reduce((time, action) => time + (action.type === 'clock' ? action.effect.offsetMs : 0), now);
     const uptimeMs = asMillis(status.uptimeMs + (this.#pids.has(id) ? 0 : FIRST_UPTIME_MS));
     const isDialed = (peer: NodeId): boolean => now - (this.#pids.get(peer) ?? Number.NEGATIVE_INFINITY) > START.dialedMs;
     const links = status.links.map((link) => ({ ...link, connected: link.connected && isDialed(link.peer) }));
     // Only real nodes are told which of their restarts were commands.
     statuses.updateNode(id, {
-      status: { ...status, links, uptimeMs, wallTime, restarts: undefined },
+      status: { ...status, links, loopDelay, uptimeMs, wallTime, restarts: undefined },
       seenAt: now,
       silence: undefined,
       unknown: undefined,
@@ -151,6 +217,10 @@ export class LocalConsole {
 
   #draw(): void {
     const [{ now }, truth, statuses] = [this.env, this.env.driver.status(), this.#statuses];
+    for (const fault of statuses.status.faults.filter(({ id }) => truth.faults.every((each) => each.id !== id))) {
+      const time = dateHeal(fault, truth.endedFaults ?? [], now);
+      this.#report(null, 'fault', { severity: 'info', text: `healed: ${fault.label}`, fault: fault.id, time });
+    }
     statuses.updateFaults(truth.faults, truth.endedFaults);
     for (const node of truth.nodes) this.#observe(node, truth);
     for (const node of statuses.status.nodes) statuses.updateNode(node.id, judgeSilentNode(node, statuses.status.nodes, true));

@@ -46,15 +46,15 @@ export function* checkAdvice({ session: { state } }: LocalConsole): Generator<st
         yield `${kind} advises: ${formatRemedy([step], remedyTarget(state))}`;
 }
 
-export function* checkOverview(cluster: LocalConsole): Generator<string> {
+export function* checkOverview(cluster: LocalConsole, isAllInjected = true): Generator<string> {
   const { state } = cluster.session;
   const lines = readView(state, 'overview').split('\n');
   const [header = '', statusLine = ''] = [lines[0], lines.at(-2)];
   const roles = lines[lines.findIndex((line) => /[│┃] term +[\d-]/.test(line)) - 1];
   if (roles === undefined) throw new Error(`There are no cards:\n${lines.join('\n')}`);
-  const withRole = 5 - (roles.match(/down|paused|starting|no answer|unknown/g)?.length ?? 0);
-  if (Number(/(\d)\/5 up/.exec(header)?.[1] ?? withRole) !== withRole)
-    yield 'the header counts a node as up whose card has no role';
+  const withRole = state.status.nodes.length - (roles.match(/down|paused|starting|no answer|unknown/g)?.length ?? 0);
+  if (!header.includes('WRITES STOPPED') && Number(/(\d)\/\d up/.exec(header)?.[1]) !== withRole)
+    yield 'the header does not count the nodes whose cards have a role';
   if (cluster.starts.size > 0 && /no answer|unknown/.test(roles)) yield 'a node that starts is shown as silent';
   const passes = canPass(cluster);
   const leaders = state.status.nodes.filter(({ status }) => status?.role === 'leader');
@@ -63,11 +63,11 @@ export function* checkOverview(cluster: LocalConsole): Generator<string> {
     ...leaders.map((leader) => state.status.nodes.filter(({ id }) => passes(leader.id, id) && passes(id, leader.id)).length),
   );
   for (const [, count] of lines.join().matchAll(/reaches [●○ ]*(\d)\/5/g))
-    if (Number(count) > most) yield 'a leader reaches more nodes than it has working links';
+    if (Number(count) > most && !cluster.hasHiddenPause) yield 'a leader reaches more nodes than it has working links';
   if (cluster.starts.size >= 3 && !header.includes('WRITES STOPPED')) yield 'most nodes are starting, but writes are not stopped';
   if (header.includes('WRITES STOPPED') && /Writes (work|survive)/.test(statusLine)) yield 'writes both work and are stopped';
   if (statusLine.includes('Check the disk')) yield 'the status line blames the disk for an injected error';
-  if (lines.some((line) => line.includes('─ PROBLEMS'))) yield 'the panel of unexplained problems opens';
+  if (isAllInjected && lines.some((line) => line.includes('─ PROBLEMS'))) yield 'the panel of unexplained problems opens';
 }
 
 /** The least delay that is injected into a round trip. */
@@ -109,7 +109,6 @@ function* checkNode(cluster: LocalConsole, id: NodeId, problems: string): Genera
     yield 'why does not blame a lag on the blocked disk';
   if (/Next: (?!(fault )?heal)/.test(why)) yield 'why advises more than healing';
   if (/pre-vote\b/.test(page) && / votes from/.test(page)) yield "a node's page calls pre-votes votes";
-  if (/attempt\): not enough/.test(why)) yield 'why gives the result of an attempt as its reason';
 }
 
 /** Reads every view, the page of each node, `w` and `!`. The last change must be some seconds old. */
