@@ -16,7 +16,7 @@ export interface FaultMenuItem {
   readonly group: string;
   readonly key: string;
   readonly label: string;
-  /** What the item does, in a few words. */
+  /** What the item does, in a few words. Two columns of these fit into 120 cells. */
   readonly about: string;
   /** The equivalent command, as a user would type it. */
   readonly line: string;
@@ -30,64 +30,19 @@ export interface FaultMenuItem {
 }
 
 type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript' | 'now'>>;
-type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'line' | 'action' | 'isHidden'> &
-  Partial<Pick<FaultMenuItem, 'about' | 'preview'>>;
+type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'about' | 'line' | 'action' | 'isHidden'> &
+  Partial<Pick<FaultMenuItem, 'preview'>>;
 
 const STALL_MS = 2_000;
 
 const NODE_FAULTS = [
-  ['s', 'slow disk', 'disk', 'slow', '20ms..80ms'],
-  ['w', 'hung disk', 'disk', 'hang', true],
-  ['u', 'full disk', 'disk', 'full', true],
-  ['y', 'failing sync', 'disk', 'fail', 'sync'],
-  ['C', 'fast clock', 'clock', 'rate', '2'],
-  ['J', 'clock jump', 'clock', 'jump', '1h'],
+  ['s', 'slow disk', 'makes every disk write slower', 'disk', 'slow', '20ms..80ms'],
+  ['w', 'hung disk', 'blocks every disk write', 'disk', 'hang', true],
+  ['u', 'full disk', 'leaves no room for new entries', 'disk', 'full', true],
+  ['y', 'failing sync', 'fails one sync, which stops the node', 'disk', 'fail', 'sync'],
+  ['C', 'fast clock', 'runs its timers twice as fast', 'clock', 'rate', '2'],
+  ['J', 'clock jump', 'sets the wall clock an hour ahead', 'clock', 'jump', '1h'],
 ] as const;
-
-/** By the label of an item. Two columns of these fit into 120 cells. */
-const ABOUT: Readonly<Record<string, string>> = {
-  'kill -9': 'ends the process at once',
-  restart: 'starts the process again',
-  pause: 'freezes the process',
-  resume: 'lets the frozen process continue',
-  stall: `freezes the process for ${STALL_MS / 1_000} seconds`,
-  'power loss': 'kills it as a power cut would',
-  'bit rot': 'damages the log and forces an election',
-  isolate: 'cuts it off from all other nodes',
-  partition: 'cuts the selected nodes off together',
-  bridge: 'only this node reaches both halves',
-  ring: 'each node reaches only two neighbours',
-  'cut 1-way': 'cuts a link in one direction',
-  latency: 'delays the messages of a link',
-  drop: 'loses some messages of a link',
-  duplicate: 'delivers some messages of a link twice',
-  'cut clients': 'blocks requests (your programs only)',
-  'lose reply': 'drops one reply (your programs only)',
-  'slow disk': 'makes every disk write slower',
-  'hung disk': 'blocks every disk write',
-  'full disk': 'leaves no room for new entries',
-  'failing sync': 'fails one sync, which stops the node',
-  'fast clock': 'runs its timers twice as fast',
-  'clock jump': 'sets the wall clock an hour ahead',
-  election: 'lets this node try to get elected',
-  transfer: 'hands the leadership to this node',
-  refill: 'copies its data again from the leader',
-  'heal all': 'ends every fault',
-  compact: 'discards old revisions',
-  defragment: 'shrinks the database file',
-  disarm: 'clears the alarms',
-  members: 'lists, adds or removes members',
-};
-
-const ABOUT_CLIENT: Readonly<Record<string, string>> = {
-  ...ABOUT,
-  'lose reply': 'drops the reply to its next write',
-  cut: 'blocks its requests and their replies',
-  'cut requests': 'blocks its requests',
-  'cut replies': 'blocks the replies to its requests',
-  isolate: 'cuts it off from all nodes',
-  latency: 'delays its requests',
-};
 
 /** Lists the items for `nodes`, or for one `client` of theirs. The menu is empty if one of them has left the cluster. */
 export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], client?: string): readonly FaultMenuItem[] {
@@ -117,10 +72,9 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], clien
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      const about = choice.about ?? (client === undefined ? ABOUT : ABOUT_CLIENT)[choice.label] ?? choice.label;
-      if (choice.action === null) return { preview: 'you can edit the command first', ...choice, group, about, level: 0 };
+      if (choice.action === null) return { preview: 'you can edit the command first', ...choice, group, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
-      return { ...choice, group, about, preview: text, level };
+      return { ...choice, group, preview: text, level };
     }),
   );
 }
@@ -134,27 +88,57 @@ function processChoices({ status, capabilities }: MenuState, nodes: readonly Nod
   const states = new Set(status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
   const isAlive = states.has('up') || states.has('paused');
   return [
-    ...(isAlive ? [actionChoice('k', 'kill -9', `kill ${names}`, { type: 'kill', nodes, forMs: null })] : []),
-    ...(states.has('down') ? [actionChoice('r', 'restart', `restart ${names}`, { type: 'restart', nodes })] : []),
-    ...(states.has('up') ? [actionChoice('z', 'pause', `pause ${names}`, { type: 'pause', nodes, forMs: null })] : []),
-    ...(states.has('paused') ? [actionChoice('g', 'resume', `resume ${names}`, { type: 'resume', nodes })] : []),
+    ...(isAlive
+      ? [actionChoice('k', 'kill -9', 'ends the process at once', `kill ${names}`, { type: 'kill', nodes, forMs: null })]
+      : []),
+    ...(states.has('down')
+      ? [actionChoice('r', 'restart', 'starts the process again', `restart ${names}`, { type: 'restart', nodes })]
+      : []),
+    ...(states.has('up')
+      ? [actionChoice('z', 'pause', 'freezes the process', `pause ${names}`, { type: 'pause', nodes, forMs: null })]
+      : []),
+    ...(states.has('paused')
+      ? [actionChoice('g', 'resume', 'lets the frozen process continue', `resume ${names}`, { type: 'resume', nodes })]
+      : []),
     ...(states.has('up') && capabilities.has('node-faults')
-      ? [actionChoice('S', 'stall', `stall ${names} ${STALL_MS / 1_000}s`, { type: 'stall', nodes, stallMs: STALL_MS })]
+      ? [
+          actionChoice(
+            'S',
+            'stall',
+            `freezes the process for ${STALL_MS / 1_000} seconds`,
+            `stall ${names} ${STALL_MS / 1_000}s`,
+            { type: 'stall', nodes, stallMs: STALL_MS },
+          ),
+        ]
       : []),
     ...(isAlive && capabilities.has('power-loss')
-      ? [actionChoice('P', 'power loss', `power-loss ${names}`, { type: 'power-loss', nodes, seed: null, forMs: null })]
+      ? [
+          actionChoice('P', 'power loss', 'kills it as a power cut would', `power-loss ${names}`, {
+            type: 'power-loss',
+            nodes,
+            seed: null,
+            forMs: null,
+          }),
+        ]
       : []),
     ...(capabilities.has('node-faults')
-      ? [actionChoice('B', 'bit rot', `rot ${names}`, { type: 'rot', nodes, seed: null, force: false })]
+      ? [
+          actionChoice('B', 'bit rot', 'damages the log and forces an election', `rot ${names}`, {
+            type: 'rot',
+            nodes,
+            seed: null,
+            force: false,
+          }),
+        ]
       : []),
   ];
 }
 
 function nodeFaultChoices(nodes: readonly NodeId[]): readonly Choice[] {
-  return NODE_FAULTS.map(([key, label, type, flag, value]) => {
+  return NODE_FAULTS.map(([key, label, about, type, flag, value]) => {
     const effect = parseNodeFaultFlags(type, new Map([[flag, value]]));
     const action = { type, nodes, effect, forMs: null } as NodeFaultAction;
-    return actionChoice(key, label, formatFaultLabel(action), action);
+    return actionChoice(key, label, about, formatFaultLabel(action), action);
   });
 }
 
@@ -165,35 +149,46 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
   if (far === undefined) return [];
   const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
   return [
-    actionChoice('i', 'isolate', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
+    actionChoice('i', 'isolate', 'cuts it off from all other nodes', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
     ...(nodes.length > 1 && rest.length > 0
-      ? [actionChoice('p', 'partition', `partition ${names} / ${rest.join(',')}`, partition)]
+      ? [
+          actionChoice(
+            'p',
+            'partition',
+            'cuts the selected nodes off together',
+            `partition ${names} / ${rest.join(',')}`,
+            partition,
+          ),
+        ]
       : []),
     ...(nodes.length === 1 ? partitionChoices(state, first) : []),
-    promptChoice('o', 'cut 1-way', `cut ${first} ${far}`),
-    promptChoice('l', 'latency', `link ${first} ${far} --delay 80ms..120ms --both`),
+    promptChoice('o', 'cut 1-way', 'cuts a link in one direction', `cut ${first} ${far}`),
+    promptChoice('l', 'latency', 'delays the messages of a link', `link ${first} ${far} --delay 80ms..120ms --both`),
     ...(state.capabilities.has('stream-links')
       ? []
       : [
-          promptChoice('d', 'drop', `link ${first} ${far} --drop 30% --both`),
-          promptChoice('x', 'duplicate', `link ${first} ${far} --duplicate 30% --both`),
+          promptChoice('d', 'drop', 'loses some messages of a link', `link ${first} ${far} --drop 30% --both`),
+          promptChoice('x', 'duplicate', 'delivers some messages of a link twice', `link ${first} ${far} --duplicate 30% --both`),
         ]),
   ];
 }
 
-const clientChoice = (key: string, label: string, action: ClientFaultAction): Choice =>
-  actionChoice(key, label, formatFaultCommand(action), action);
+const clientChoice = (key: string, label: string, about: string, action: ClientFaultAction): Choice =>
+  actionChoice(key, label, about, formatFaultCommand(action), action);
 
 function cutClient(client: string | null, nodes: readonly NodeId[]): ClientLinkFaultAction {
   return { type: 'client-link', client, nodes, direction: 'requests', bothWays: true, delayMs: null, forMs: null };
 }
 
-function loseNextReply(client: string | null, nodes: readonly NodeId[]): Choice {
-  return clientChoice('L', 'lose reply', { type: 'lose-reply', client, nodes, share: 1, count: 1, forMs: null });
+function loseNextReply(client: string | null, nodes: readonly NodeId[], about: string): Choice {
+  return clientChoice('L', 'lose reply', about, { type: 'lose-reply', client, nodes, share: 1, count: 1, forMs: null });
 }
 
 function allClientsChoices(nodes: readonly NodeId[]): readonly Choice[] {
-  return [clientChoice('c', 'cut clients', cutClient(null, nodes)), loseNextReply(null, nodes)];
+  return [
+    clientChoice('c', 'cut clients', 'blocks requests (your programs only)', cutClient(null, nodes)),
+    loseNextReply(null, nodes, 'drops one reply (your programs only)'),
+  ];
 }
 
 /** A client may send its next call to any node, so only the cuts are limited to `nodes`. */
@@ -201,22 +196,29 @@ function oneClientChoices({ status }: MenuState, nodes: readonly NodeId[], clien
   const all = status.nodes.map(({ id }) => id);
   const cut = cutClient(client, nodes);
   return [
-    loseNextReply(client, all),
-    clientChoice('c', 'cut', cut),
-    clientChoice('o', 'cut requests', { ...cut, bothWays: false }),
-    clientChoice('r', 'cut replies', { ...cut, bothWays: false, direction: 'replies' }),
-    ...(all.length > nodes.length ? [clientChoice('i', 'isolate', { ...cut, nodes: all })] : []),
-    promptChoice('l', 'latency', formatFaultCommand({ ...cut, nodes: all, bothWays: false, delayMs: [200, 200] })),
-    ...(status.faults.length > 0 ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+    loseNextReply(client, all, 'drops the reply to its next write'),
+    clientChoice('c', 'cut', 'blocks its requests and their replies', cut),
+    clientChoice('o', 'cut requests', 'blocks its requests', { ...cut, bothWays: false }),
+    clientChoice('r', 'cut replies', 'blocks the replies to its requests', { ...cut, bothWays: false, direction: 'replies' }),
+    ...(all.length > nodes.length ? [clientChoice('i', 'isolate', 'cuts it off from all nodes', { ...cut, nodes: all })] : []),
+    promptChoice(
+      'l',
+      'latency',
+      'delays its requests',
+      formatFaultCommand({ ...cut, nodes: all, bothWays: false, delayMs: [200, 200] }),
+    ),
+    ...(status.faults.length > 0
+      ? [actionChoice('h', 'heal all', 'ends every fault', 'heal', { type: 'heal', fault: null })]
+      : []),
   ];
 }
 
 function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[] {
   const all = status.nodes.map(({ id }) => id);
   const voters = listVoters(status);
-  const layout = (key: string, label: string, text: string): Choice => {
+  const layout = (key: string, label: string, about: string, text: string): Choice => {
     const groups = parsePartitionGroups(text, { status, marked: [], cursor: null, random: () => 0 });
-    return actionChoice(key, label, `partition ${text}`, { type: 'partition', groups, forMs: null });
+    return actionChoice(key, label, about, `partition ${text}`, { type: 'partition', groups, forMs: null });
   };
   // The node, and as many followers as leave a majority on the other side.
   const followers = voters.filter((id) => id !== node && id !== status.leader).toReversed();
@@ -227,14 +229,17 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   return [
     ...(voters.length >= 3
       ? [
-          {
-            ...actionChoice('m', 'partition', `partition ${minority.join(',')} / ${majority.join(',')}`, split),
-            about: 'cuts off a minority with this node',
-          },
+          actionChoice(
+            'm',
+            'partition',
+            'cuts off a minority with this node',
+            `partition ${minority.join(',')} / ${majority.join(',')}`,
+            split,
+          ),
         ]
       : []),
-    ...(all.length >= 3 ? [layout('b', 'bridge', `bridge ${node}`)] : []),
-    ...(all.length >= 4 ? [layout('n', 'ring', 'ring')] : []),
+    ...(all.length >= 3 ? [layout('b', 'bridge', 'only this node reaches both halves', `bridge ${node}`)] : []),
+    ...(all.length >= 4 ? [layout('n', 'ring', 'each node reaches only two neighbours', 'ring')] : []),
   ];
 }
 
@@ -245,20 +250,22 @@ function raftChoices({ status, capabilities, transcript = [], now = 0 }: MenuSta
   const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
   return [
     ...(isVoter && capabilities.has('elections')
-      ? [actionChoice('e', 'election', `elect ${node}`, { type: 'campaign', node })]
+      ? [actionChoice('e', 'election', 'lets this node try to get elected', `elect ${node}`, { type: 'campaign', node })]
       : []),
-    ...(canTransfer ? [actionChoice('t', 'transfer', `transfer ${node}`, { type: 'transfer', to: node })] : []),
-    ...(hasOtherData ? [promptChoice('f', 'refill', `refill ${node}`)] : []),
-    ...(mayHaveFault ? [actionChoice('h', 'heal all', 'heal', { type: 'heal', fault: null })] : []),
+    ...(canTransfer
+      ? [actionChoice('t', 'transfer', 'hands the leadership to this node', `transfer ${node}`, { type: 'transfer', to: node })]
+      : []),
+    ...(hasOtherData ? [promptChoice('f', 'refill', 'copies its data again from the leader', `refill ${node}`)] : []),
+    ...(mayHaveFault ? [actionChoice('h', 'heal all', 'ends every fault', 'heal', { type: 'heal', fault: null })] : []),
   ];
 }
 
 /** Frees storage on nodes with a database file, the most effective way first. */
 const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): readonly Choice[] => [
-  actionChoice('c', 'compact', 'compact', { type: 'compact', revision: null }),
-  actionChoice('v', 'defragment', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
+  actionChoice('c', 'compact', 'discards old revisions', 'compact', { type: 'compact', revision: null }),
+  actionChoice('v', 'defragment', 'shrinks the database file', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
   ...(status.nodes.some(({ alarms = [] }) => alarms.length > 0)
-    ? [actionChoice('a', 'disarm', 'disarm', { type: 'disarm' })]
+    ? [actionChoice('a', 'disarm', 'clears the alarms', 'disarm', { type: 'disarm' })]
     : []),
 ];
 
@@ -270,18 +277,30 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
   const canMoveItself = capabilities.has('process-faults') && !capabilities.has('stream-links');
   const addressPrompt = canMoveItself ? '' : '=';
   const changes = [
-    promptChoice('+', 'add node', 'member add'),
-    promptChoice('-', 'remove', `member remove ${node}`),
-    ...(isLearner ? [promptChoice('^', 'promote', `member promote ${node}`)] : []),
-    promptChoice('>', 'new address', `member update ${node}${addressPrompt}`),
+    promptChoice('+', 'add node', 'adds a member', 'member add'),
+    promptChoice('-', 'remove', 'removes this member', `member remove ${node}`),
+    ...(isLearner ? [promptChoice('^', 'promote', 'makes this learner a voter', `member promote ${node}`)] : []),
+    promptChoice('>', 'new address', 'changes the address of this member', `member update ${node}${addressPrompt}`),
   ];
   // They are not faults, so they share one row.
   const preview = changes.map(({ key, label }) => `${key} ${label}`).join(', ');
   return [
-    { ...promptChoice('=', 'members', 'member ls'), preview },
+    { ...promptChoice('=', 'members', 'lists, adds or removes members', 'member ls'), preview },
     ...changes.map((each) => ({ ...each, isHidden: true }) as const),
   ];
 }
 
-const actionChoice = (key: string, label: string, line: string, action: ClusterAction): Choice => ({ key, label, line, action });
-const promptChoice = (key: string, label: string, line: string): Choice => ({ key, label, line, action: null });
+const actionChoice = (key: string, label: string, about: string, line: string, action: ClusterAction): Choice => ({
+  key,
+  label,
+  about,
+  line,
+  action,
+});
+const promptChoice = (key: string, label: string, about: string, line: string): Choice => ({
+  key,
+  label,
+  about,
+  line,
+  action: null,
+});
