@@ -8,13 +8,45 @@ import { type Binding, type Hint, type List, viewOf } from '../state/pane.ts';
 import { closed, type OverlayState, type State, withOverlay } from '../state/state.ts';
 import { activeBindings } from './keys.ts';
 
-const MOVES = [
-  { action: 'down', keys: ['j', 'down'], summary: 'Move down.', by: () => 1 },
-  { action: 'up', keys: ['k', 'up'], summary: 'Move up.', by: () => -1 },
-  { action: 'first', keys: ['g', 'home'], summary: 'Go to the beginning; gg does the same.', by: () => -Infinity },
-  { action: 'last', keys: ['G', 'end'], summary: 'Go to the end; log and events then follow new entries.', by: () => Infinity },
-  { action: 'page-down', keys: ['page-down', 'ctrl-d'], summary: 'One page down.', by: (page: number) => page },
-  { action: 'page-up', keys: ['page-up', 'ctrl-u'], summary: 'One page up.', by: (page: number) => -page },
+interface Move extends Omit<Binding, 'hint' | 'run'> {
+  by(page: number): number;
+}
+
+const MOVES: readonly Move[] = [
+  { action: 'down', keys: ['j', 'down'], label: 'move down', group: 'choose', summary: 'Move down.', by: () => 1 },
+  { action: 'up', keys: ['k', 'up'], label: 'move up', group: 'choose', summary: 'Move up.', by: () => -1 },
+  {
+    action: 'first',
+    keys: ['g', 'home'],
+    label: 'to the start',
+    group: 'jump',
+    summary: 'Go to the beginning; gg does the same.',
+    by: () => -Infinity,
+  },
+  {
+    action: 'last',
+    keys: ['G', 'end'],
+    label: 'to the end',
+    group: 'jump',
+    summary: 'Go to the end; log and events then follow new entries.',
+    by: () => Infinity,
+  },
+  {
+    action: 'page-down',
+    keys: ['page-down', 'ctrl-d'],
+    label: 'page down',
+    group: 'jump',
+    summary: 'One page down.',
+    by: (page: number) => page,
+  },
+  {
+    action: 'page-up',
+    keys: ['page-up', 'ctrl-u'],
+    label: 'page up',
+    group: 'jump',
+    summary: 'One page up.',
+    by: (page: number) => -page,
+  },
 ];
 
 export function moveBy({ cursor, count, select }: List, rows: number): State {
@@ -41,7 +73,7 @@ export function isMoveKey(state: State, key: LineEditorInputEvent): boolean {
 
 type ListOf = (state: State) => List | undefined;
 
-function moveBinding({ by, ...binding }: (typeof MOVES)[number], listOf: ListOf): Binding {
+function moveBinding({ by, ...binding }: Move, listOf: ListOf): Binding {
   const run = (state: State): State => {
     const list = listOf(state);
     return list === undefined ? state : moveBy(list, by(pageOf(state, list)));
@@ -53,18 +85,34 @@ const viewList: ListOf = (state) => viewOf(state).list?.(state);
 
 export const UP_DOWN = MOVES.slice(0, 2).map((move) => moveBinding(move, viewList));
 
+export const UP_DOWN_NODES = UP_DOWN.map((each) => ({ ...each, label: each.action === 'up' ? 'previous node' : 'next node' }));
+
 /** The keys for the ends of a list and for its pages. */
 export const jumps = (listOf = viewList): readonly Binding[] => MOVES.slice(2).map((move) => moveBinding(move, listOf));
 
 export const MOVE_KEYS: readonly Binding[] = [...UP_DOWN, ...jumps()];
 
-export const sideways = (listOf: ListOf): readonly Binding[] => [
+export const sideways = (listOf: ListOf, leftLabel = 'move left', rightLabel = 'move right'): readonly Binding[] => [
   moveBinding(
-    { action: 'left', keys: ['h', 'left'], summary: 'Move left: to an older entry, or to another link or lane.', by: () => -1 },
+    {
+      action: 'left',
+      keys: ['h', 'left'],
+      label: leftLabel,
+      group: 'choose',
+      summary: 'Move left: to an older entry, or to another link or lane.',
+      by: () => -1,
+    },
     listOf,
   ),
   moveBinding(
-    { action: 'right', keys: ['l', 'right'], summary: 'Move right: to a newer entry, or to another link or lane.', by: () => 1 },
+    {
+      action: 'right',
+      keys: ['l', 'right'],
+      label: rightLabel,
+      group: 'choose',
+      summary: 'Move right: to a newer entry, or to another link or lane.',
+      by: () => 1,
+    },
     listOf,
   ),
 ];

@@ -64,25 +64,31 @@ function changeRate(state: State, isFaster: boolean): State {
   return runLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
 }
 
-const rateKey = (action: string, key: string, summary: string, isFaster: boolean): Binding => ({
+const NOT_IN_VIRTUAL_TIME = { label: 'not available', summary: 'Not available in virtual time.' };
+
+const rateKey = (action: string, key: string, label: string, summary: string, isFaster: boolean): Binding => ({
   action,
   keys: [key],
+  label,
   hint: null,
   summary,
+  inVirtualTime: NOT_IN_VIRTUAL_TIME,
   run: (state) => refuse(state) ?? changeRate(state, isFaster),
 });
 
 export const RATE_KEYS: readonly Binding[] = [
-  rateKey('traffic-faster', ')', 'Raise the rate of the traffic.', true),
-  rateKey('traffic-slower', '(', 'Lower the rate of the traffic.', false),
+  rateKey('traffic-faster', ')', 'more traffic', 'Raise the rate of the traffic.', true),
+  rateKey('traffic-slower', '(', 'less traffic', 'Lower the rate of the traffic.', false),
 ];
 
 export const TRAFFIC_KEYS: readonly Binding[] = [
   {
     action: 'traffic',
     keys: ['t'],
+    label: 'toggle traffic',
     hint: 'traffic',
     summary: 'Start or stop background traffic; asks if the store holds data.',
+    inVirtualTime: NOT_IN_VIRTUAL_TIME,
     isOffered: (state) =>
       canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
     run: (state) => (willRun(state) ? runLine(state, STOP, 'key') : (refuse(state) ?? startTraffic(state))),

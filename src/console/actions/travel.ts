@@ -18,9 +18,11 @@ import { isPresent } from './keys.ts';
 export const sendToDebugger = (state: State, request: DebuggerRequest): State =>
   emit({ ...state, flash: null }, { type: 'debug', request });
 
-const travelKey = (move: TimeStep, key: string, summary: string, unit: 'step' | 'news' | 'second'): Binding => ({
+const travelKey = (move: TimeStep, key: string, label: string, summary: string, unit: 'step' | 'news' | 'second'): Binding => ({
   action: move,
   keys: [key],
+  label,
+  group: 'time',
   hint: null,
   summary,
   leavesPage: true,
@@ -51,31 +53,57 @@ export const TRAVEL_KEYS: readonly Binding[] = [
   {
     action: 'freeze',
     keys: ['p'],
+    label: 'pause the view',
+    group: 'time',
     hint: 'pause view',
     summary: 'Pause the display, or return to live. Recording continues.',
+    inVirtualTime: { label: 'run or pause', summary: 'Run or pause virtual time.' },
     isOffered: isPresent,
     run: freeze,
   },
-  travelKey('event-back', ',', 'Go to the previous event, or step of an election, in every view.', 'step'),
-  travelKey('event-on', '.', 'Go to the next event, or step of an election.', 'step'),
-  travelKey('election-back', '<', 'Go back to the beginning of an election.', 'news'),
-  travelKey('election-on', '>', 'Go to the beginning of the next election.', 'news'),
+  {
+    ...travelKey('event-back', ',', 'previous event', 'Go to the previous event, or step of an election, in every view.', 'step'),
+    inVirtualTime: { label: 'step back', summary: 'Step back.' },
+  },
+  {
+    ...travelKey('event-on', '.', 'next event', 'Go to the next event, or step of an election.', 'step'),
+    inVirtualTime: { label: 'step forward', summary: 'Step to the next message or timer.' },
+  },
+  {
+    ...travelKey('election-back', '<', 'earlier election', 'Go back to the beginning of an election.', 'news'),
+    inVirtualTime: { label: 'skip back', summary: 'Step back, skipping heartbeats.' },
+  },
+  {
+    ...travelKey('election-on', '>', 'later election', 'Go to the beginning of the next election.', 'news'),
+    inVirtualTime: { label: 'skip forward', summary: 'Step forward, skipping heartbeats.' },
+  },
   {
     action: 'play-election',
     keys: ['P'],
+    label: 'play election',
+    group: 'time',
     hint: null,
     summary: 'Play the last election step by step, with its votes; or pause it.',
     leavesPage: true,
     isAvailable: canPlayElections,
     run: play,
   },
-  travelKey('time-back', '[', 'Go back by one second.', 'second'),
-  travelKey('time-on', ']', 'Go forward by one second.', 'second'),
+  {
+    ...travelKey('time-back', '[', 'a second back', 'Go back by one second.', 'second'),
+    inVirtualTime: { summary: 'Go back by one second of virtual time.' },
+  },
+  {
+    ...travelKey('time-on', ']', 'a second forward', 'Go forward by one second.', 'second'),
+    inVirtualTime: { summary: 'Go forward by one second of virtual time.' },
+  },
   {
     action: 'save-recording',
     keys: ['ctrl-s'],
+    label: 'save recording',
+    group: 'time',
     hint: null,
     summary: 'Save the recording to a file in this folder, for replay or a bug report.',
+    inVirtualTime: { label: 'save scenario', summary: 'Save this run as a scenario file in this folder.' },
     run: (state) =>
       state.debug === null
         ? emit(state, { type: 'save-recording', file: null })

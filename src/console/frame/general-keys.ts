@@ -72,21 +72,59 @@ const nextTheme = (state: State): State =>
   setTheme(state, THEME_NAMES[(THEME_NAMES.indexOf(state.theme) + 1) % THEME_NAMES.length] ?? 'auto');
 
 export const GENERAL_KEYS: readonly Binding[] = [
-  { ...bind('view-next', 'tab', 'Open the next view.', (state) => nextView(state, 1)), leavesPage: true },
-  { ...bind('view-before', 'shift-tab', 'Open the previous view.', (state) => nextView(state, -1)), leavesPage: true },
-  bind('back', 'escape', 'Close what is open, then clear the filter, then the selection, then return to live.', goBack),
   {
-    ...bind('detach', 'd', 'Quit and keep the nodes running.', detach),
+    ...bind('view-next', 'tab', 'next view', 'Open the next view.', (state) => nextView(state, 1)),
+    group: 'views',
+    leavesPage: true,
+  },
+  {
+    ...bind('view-before', 'shift-tab', 'previous view', 'Open the previous view.', (state) => nextView(state, -1)),
+    group: 'views',
+    leavesPage: true,
+  },
+  {
+    ...bind(
+      'back',
+      'escape',
+      'go back',
+      'Close what is open, then clear the filter, then the selection, then return to live.',
+      goBack,
+    ),
+    group: 'basics',
+  },
+  {
+    ...bind('detach', 'd', 'quit, keep nodes', 'Quit and keep the nodes running.', detach),
+    group: 'basics',
     hint: 'detach',
     needs: 'detach',
     isOffered: isPresent,
   },
-  bind('theme', 'T', 'Change the theme: auto, dark, light, 16, colour-blind, mono.', nextTheme),
-  bind('write', 'W', 'Allow changes, or make this console read-only.', toggleWritable),
-  { ...bind('quit', 'q', 'Quit, as :q does; nodes that this console started stop.', askToQuit), hint: 'quit', isPinned: true },
-  bind('interrupt', 'ctrl-c', 'Stop a running command; pressed twice, quit.', interrupt),
-  bind('suspend', 'ctrl-z', 'Put the console into the background; the nodes keep running.', (state) =>
-    emit(state, { type: 'suspend' }),
-  ),
-  bind('redraw', 'ctrl-l', 'Redraw the screen.', (state) => emit(state, { type: 'redraw' })),
+  {
+    ...bind('theme', 'T', 'next theme', 'Change the theme: auto, dark, light, 16, colour-blind, mono.', nextTheme),
+    group: 'console',
+  },
+  {
+    ...bind('write', 'W', 'toggle read-only', 'Allow changes, or make this console read-only.', toggleWritable),
+    group: 'basics',
+  },
+  {
+    ...bind('quit', 'q', 'quit the console', 'Quit, as :q does; nodes that this console started stop.', askToQuit),
+    group: 'basics',
+    hint: 'quit',
+    isPinned: true,
+  },
+  {
+    ...bind('interrupt', 'ctrl-c', 'stop a command', 'Stop a running command; pressed twice, quit.', interrupt),
+    group: 'console',
+  },
+  {
+    ...bind('suspend', 'ctrl-z', 'suspend console', 'Put the console into the background; the nodes keep running.', (state) =>
+      emit(state, { type: 'suspend' }),
+    ),
+    group: 'console',
+  },
+  {
+    ...bind('redraw', 'ctrl-l', 'redraw screen', 'Redraw the screen.', (state) => emit(state, { type: 'redraw' })),
+    group: 'console',
+  },
 ];

@@ -17,7 +17,7 @@ export function register({ views, overlays, docks }: Panes): Registry {
   const globalKeys = [...tabs.map(viewKey), ...all.flatMap((pane) => pane.globalKeys ?? []), ...GENERAL_KEYS];
   const bindings = new Map([...tabs.flatMap(({ keys }) => keys), ...globalKeys].map((each) => [each.action, each]));
   const keymap = [...bindings.values()].map((binding): KeyBinding => {
-    const { action, keys, hint, summary, needs } = binding;
+    const { action, keys, hint, summary, needs, inVirtualTime } = binding;
     const users = tabs.filter((view) => view.keys.some((each) => each.action === action)).map(({ id }) => id);
     return {
       action,
@@ -26,6 +26,7 @@ export function register({ views, overlays, docks }: Panes): Registry {
       summary,
       views: globalKeys.includes(binding) ? null : users,
       ...(needs && { needs }),
+      ...(inVirtualTime && { inVirtualTime }),
     };
   });
   return { views, overlays, docks, all, globalKeys, keymap };
@@ -34,6 +35,8 @@ export function register({ views, overlays, docks }: Panes): Registry {
 const viewKey = ({ id, key, title, note }: View): Binding => ({
   action: `view-${id}`,
   keys: [key],
+  label: `open ${title}`,
+  group: 'views',
   hint: null,
   summary: `Open the view ${title}${note === undefined ? '' : `; ${note}`}.`,
   leavesPage: true,

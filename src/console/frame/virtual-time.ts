@@ -38,23 +38,9 @@ export function debugHints(keymap: Keymap): readonly (readonly [string, string])
   ];
 }
 
-const IN_VIRTUAL_TIME: Partial<Record<string, string>> = {
-  traffic: 'Not available in virtual time.',
-  'traffic-faster': 'Not available in virtual time.',
-  'traffic-slower': 'Not available in virtual time.',
-  freeze: 'Run or pause virtual time.',
-  'event-back': 'Step back.',
-  'event-on': 'Step to the next message or timer.',
-  'election-back': 'Step back, skipping heartbeats.',
-  'election-on': 'Step forward, skipping heartbeats.',
-  'time-back': 'Go back by one second of virtual time.',
-  'time-on': 'Go forward by one second of virtual time.',
-  'save-recording': 'Save this run as a scenario file in this folder.',
-};
-
 export function inVirtualTime(keymap: readonly KeyBinding[]): readonly KeyBinding[] {
   return keymap.map((binding) => {
-    const summary = IN_VIRTUAL_TIME[binding.action];
+    const summary = binding.inVirtualTime?.summary;
     return summary === undefined ? binding : { ...binding, summary, hint: null };
   });
 }

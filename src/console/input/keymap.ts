@@ -9,6 +9,8 @@ export interface KeyBinding {
   readonly hint: string | null;
   /** One sentence for the help and the manual. */
   readonly summary: string;
+  /** The texts that replace the usual ones in virtual time, where the key has no hint. */
+  readonly inVirtualTime?: { readonly label?: string; readonly summary: string };
   /** Null for all views. */
   readonly views: readonly string[] | null;
   readonly needs?: DriverCapability;

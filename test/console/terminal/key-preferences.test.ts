@@ -1,7 +1,7 @@
 /** Keys of one's own: what is refused, and that every place that names a key follows. */
 
 import { describe, expect, it } from 'vitest';
-import { bindingOfKey } from '../../../src/console/actions/keys.ts';
+import { activeBindings, bindingOfKey } from '../../../src/console/actions/keys.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
@@ -9,7 +9,6 @@ import { createState } from '../../../src/console/frame/registry.ts';
 import { update } from '../../../src/console/frame/update.ts';
 import { bindingsIn, FIXED_ACTIONS, keyFor } from '../../../src/console/input/keymap.ts';
 import { DEFAULT_KEYMAP, PANES, VIEWS } from '../../../src/console/panes/all.ts';
-import { labelAction } from '../../../src/console/panes/help/labels.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import {
   buildKeymap,
@@ -176,10 +175,10 @@ describe('with other keys for everything', () => {
     const tall = { ...state, size: { columns: 120, rows: 200 } };
     const help = screen(update(tall, keyMessage(letterOf.get('help') ?? '')).state).join('\n');
     const palette = screen(update(tall, keyMessage(letterOf.get('palette') ?? '')).state).join('\n');
-    for (const binding of bindingsIn(state.keymap, 'overview', ALL_CAPABILITIES)) {
+    for (const binding of activeBindings(state)) {
       if (FIXED_ACTIONS.includes(binding.action)) continue;
       const row = new RegExp(`${letterOf.get(binding.action)} +${binding.summary.slice(0, 20).replace(/[.?+*()[\]]/g, '\\$&')}`);
-      expect(help).toMatch(new RegExp(`${letterOf.get(binding.action)} +${labelAction(state, binding.action).label}`));
+      expect(help).toMatch(new RegExp(`${letterOf.get(binding.action)} +${binding.label}`));
       expect(palette, binding.action).toMatch(row);
     }
   });

@@ -14,7 +14,7 @@ import {
   RESTART,
   WHY,
 } from '../../actions/keys.ts';
-import { MOVE_KEYS, sideways } from '../../actions/list.ts';
+import { jumps, sideways, UP_DOWN_NODES } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { NODE_FILTER, nodeList, visibleNodes } from '../../state/filter.ts';
@@ -61,8 +61,9 @@ export const clusterView: View = {
     MARK_ALL,
     ...HEAL_KEYS,
     RESTART,
-    ...MOVE_KEYS,
-    ...sideways(cardList),
+    ...UP_DOWN_NODES,
+    ...jumps(),
+    ...sideways(cardList, 'previous node', 'next node'),
     ...TRAVEL_KEYS,
     LAST_VIEW,
   ],

@@ -55,9 +55,10 @@ export const commandLine: Overlay<CommandLine> = {
   isField: () => true,
   globalKeys: [
     {
-      ...bind('command', ':', 'Open the prompt: every command of the shell, from every view.', (state) =>
+      ...bind('command', ':', 'type a command', 'Open the prompt: every command of the shell, from every view.', (state) =>
         openCommandLine(state, ''),
       ),
+      group: 'basics',
       hint: 'command',
       isPinned: true,
       leavesPage: true,

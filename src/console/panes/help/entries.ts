@@ -6,9 +6,8 @@ import { listAvailableCommands } from '../../../ops/commands/registry.ts';
 import { openCommandLine } from '../../actions/commands.ts';
 import { activeBindings, perform } from '../../actions/keys.ts';
 import { keyLabel } from '../../input/keymap.ts';
-import { type HelpEntry, registry } from '../../state/pane.ts';
+import { type HelpEntry, KEY_GROUPS, registry } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
-import { GROUP_NAMES, labelAction } from './labels.ts';
 
 /** If the keys of an action are longer together, the cheat sheet shows only the first. */
 const MAX_KEY_CELLS = 7;
@@ -26,8 +25,10 @@ export function listHelp(state: State, filter: string, palette = false): readonl
   const wanted = filter.trim().toLowerCase();
   const isSheet = !palette && wanted === '';
   const bindings = activeBindings(state).filter((each) => each.isAvailable?.(state) !== false);
-  const keys = bindings.map(({ views, keys: names, summary, action }): HelpEntry => {
-    const [{ group, label }, left] = [labelAction(state, action), names.map(keyLabel).join(' ')];
+  const keys = bindings.map((binding): HelpEntry => {
+    const { views, keys: names, summary, action, group = 'in this view', inVirtualTime } = binding;
+    const label = (state.capabilities.has('virtual-time') ? inVirtualTime?.label : undefined) ?? binding.label;
+    const left = names.map(keyLabel).join(' ');
     const scope = views === null ? 'everywhere' : 'in this view';
     return {
       group: isSheet ? group : scope,
@@ -37,7 +38,8 @@ export function listHelp(state: State, filter: string, palette = false): readonl
       run: (next) => perform(next, action),
     };
   });
-  if (isSheet) keys.sort((a, b) => GROUP_NAMES.indexOf(a.group) - GROUP_NAMES.indexOf(b.group));
+  const placeOf = ({ group }: HelpEntry): number => (KEY_GROUPS as readonly string[]).indexOf(group);
+  if (isSheet) keys.sort((a, b) => placeOf(a) - placeOf(b));
   const commands = listAvailableCommands('console', state.capabilities).map(
     (spec): HelpEntry => ({
       group: `commands: ${spec.group}`,

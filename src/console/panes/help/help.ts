@@ -44,15 +44,17 @@ export const helpPage: Overlay<Help> = {
   isFull: true,
   globalKeys: [
     {
-      ...bind('help', '?', 'Show all keys and commands; Enter runs the chosen one.', open),
+      ...bind('help', '?', 'this help', 'Show all keys and commands; Enter runs the chosen one.', open),
+      group: 'basics',
       hint: 'help',
       isPinned: true,
       leavesPage: true,
     },
     {
-      ...bind('palette', 'ctrl-p', 'Find any command or key by a few of its letters; Enter runs it.', (state) =>
+      ...bind('palette', 'ctrl-p', 'find a command', 'Find any command or key by a few of its letters; Enter runs it.', (state) =>
         open(state, true),
       ),
+      group: 'console',
     },
   ],
   render: helpView,

@@ -129,22 +129,25 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'search-keys',
     keys: ['s'],
+    label: 'search keys',
     hint: null,
     summary: 'Search the names and values of all keys, as / does. user:* is a pattern, and !word excludes.',
     run: openSearch,
   },
-  { ...bind('mark-key', 'space', 'Mark or unmark the key or folder under the cursor.', toggleMark), hint: 'mark' },
+  { ...bind('mark-key', 'space', 'mark key', 'Mark or unmark the key or folder under the cursor.', toggleMark), hint: 'mark' },
   {
     action: 'mark-all-keys',
     keys: ['a', 'ctrl-a'],
+    label: 'mark all',
     hint: null,
     summary: 'Mark all matches of the search, or all keys; pressed again, none.',
     run: toggleAllMarks,
   },
-  bind('new-key', 'n', 'Add a key: opens the prompt with put.', newKey),
+  bind('new-key', 'n', 'add a key', 'Add a key: opens the prompt with put.', newKey),
   {
     action: 'edit-key',
     keys: ['e'],
+    label: 'edit value',
     hint: 'edit',
     summary: 'Edit the value under the cursor. It is saved only if no other client has changed the key.',
     isOffered: canChange,
@@ -153,6 +156,7 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'edit-in-editor',
     keys: ['E'],
+    label: 'use $EDITOR',
     hint: null,
     summary: 'Edit the value in $VISUAL or $EDITOR.',
     run: changing((state, kv) => show(state, 'edit', { kv, inEditor: true })),
@@ -160,6 +164,7 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'restore-version',
     keys: ['r'],
+    label: 'restore version',
     hint: null,
     summary: 'In an open key: write the selected old version as a new one.',
     run: changing((state, kv) => notify(openKey(state, kv), 'Select the version to restore, then press the key again.')),
@@ -167,27 +172,47 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'delete-key',
     keys: ['x'],
+    label: 'delete keys',
     hint: 'delete',
     summary: 'Delete the marked keys, or the key or folder under the cursor. In the lease list: revoke the lease.',
     isOffered: canChange,
     run: (state) => beginAction(state, 'delete'),
   },
-  bind('copy-keys', 'c', 'Copy the marked keys, or the key or folder under the cursor.', (state) => beginAction(state, 'copy')),
-  bind('rename-keys', 'R', 'Rename or move the marked keys, or the key or folder under the cursor.', (state) =>
+  bind('copy-keys', 'c', 'copy keys', 'Copy the marked keys, or the key or folder under the cursor.', (state) =>
+    beginAction(state, 'copy'),
+  ),
+  bind('rename-keys', 'R', 'rename keys', 'Rename or move the marked keys, or the key or folder under the cursor.', (state) =>
     beginAction(state, 'rename'),
   ),
-  bind('export-keys', 'X', 'Export the marked keys, or the key or folder under the cursor, to a new file.', (state) =>
-    beginAction(state, 'export'),
+  bind(
+    'export-keys',
+    'X',
+    'export keys',
+    'Export the marked keys, or the key or folder under the cursor, to a new file.',
+    (state) => beginAction(state, 'export'),
   ),
-  bind('undo-key-change', 'U', "Undo this console's last change to keys, except for those that were changed since.", (state) =>
-    beginAction(state, 'undo'),
+  bind(
+    'undo-key-change',
+    'U',
+    'undo key change',
+    "Undo this console's last change to keys, except for those that were changed since.",
+    (state) => beginAction(state, 'undo'),
   ),
-  bind('order-keys', 'o', 'Order the keys by name, size or last change.', nextOrder),
-  { ...bind('open-folder', 'l', 'Open the folder under the cursor.', openFolder), keys: ['l', 'right'] },
-  { ...bind('close-folder', 'h', 'Close the folder at the cursor.', closeFolder), keys: ['h', 'left'] },
+  bind('order-keys', 'o', 'change order', 'Order the keys by name, size or last change.', nextOrder),
+  {
+    ...bind('open-folder', 'l', 'open folder', 'Open the folder under the cursor.', openFolder),
+    group: 'choose',
+    keys: ['l', 'right'],
+  },
+  {
+    ...bind('close-folder', 'h', 'close folder', 'Close the folder at the cursor.', closeFolder),
+    group: 'choose',
+    keys: ['h', 'left'],
+  },
   {
     action: 'key-usage',
     keys: ['t'],
+    label: 'folder sizes',
     hint: 'usage',
     summary: 'Show the keys, bytes and writers of each folder in the list, or the values again.',
     run: toggleUsage,
@@ -195,6 +220,7 @@ const OWN_KEYS: readonly Binding[] = [
   {
     action: 'leases',
     keys: ['L'],
+    label: 'list leases',
     hint: 'leases',
     summary: 'Show the leases with the time left, and the locks with their holders and waiters.',
     run: (state) => ({ ...state, view: 'leases' }),

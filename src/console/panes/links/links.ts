@@ -60,7 +60,7 @@ export const linksView: View = {
   keys: [
     ...TRAFFIC_KEYS,
     {
-      ...linkKey('cut-link', 'space', 'Cut the link under the cursor in one direction, or heal it.', (state) =>
+      ...linkKey('cut-link', 'space', 'cut or heal', 'Cut the link under the cursor in one direction, or heal it.', (state) =>
         onLink(state, toggleCut),
       ),
       hint: 'cut/heal',
@@ -69,20 +69,29 @@ export const linksView: View = {
     linkKey(
       'link-slower',
       '+',
+      'more delay',
       'Increase the delay of the link under the cursor by 10 ms (from 100 ms by 50, from 1 s by 500).',
       delayBy(1),
     ),
-    linkKey('link-quicker', '-', 'Decrease the delay of the link by the same step.', delayBy(-1)),
-    linkKey('link-loss', '%', 'Drop 10 % more of the messages on the link under the cursor; after 90 % none.', (state) =>
-      state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss),
+    linkKey('link-quicker', '-', 'less delay', 'Decrease the delay of the link by the same step.', delayBy(-1)),
+    linkKey(
+      'link-loss',
+      '%',
+      'more loss',
+      'Drop 10 % more of the messages on the link under the cursor; after 90 % none.',
+      (state) => (state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss)),
     ),
     {
-      ...linkKey('slow-link', '=', 'Type exact values for the link under the cursor: opens the prompt.', (state) =>
-        onLink(state, writeExactly),
+      ...linkKey(
+        'slow-link',
+        '=',
+        'exact values',
+        'Type exact values for the link under the cursor: opens the prompt.',
+        (state) => onLink(state, writeExactly),
       ),
       keys: ['=', 's'],
     },
-    linkKey('link-reset', '0', 'Remove all faults from the link under the cursor.', (state) =>
+    linkKey('link-reset', '0', 'heal the link', 'Remove all faults from the link under the cursor.', (state) =>
       onLink(dropDraft(state), resetLink),
     ),
     FILTER,

@@ -17,7 +17,7 @@ import {
   RESTART,
   WHY,
 } from '../../actions/keys.ts';
-import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
+import { jumps, sideways, UP_DOWN_NODES } from '../../actions/list.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import { keyFor } from '../../input/keymap.ts';
@@ -54,10 +54,10 @@ export const logView: View = {
     MARK_ALL,
     ...HEAL_KEYS,
     RESTART,
-    ...UP_DOWN,
-    ...sideways(entryList),
-    bind('term-before', '{', 'Go to the previous change of term.', (state) => moveToTerm(state, -1)),
-    bind('term-after', '}', 'Go to the next change of term.', (state) => moveToTerm(state, 1)),
+    ...UP_DOWN_NODES,
+    ...sideways(entryList, 'older entry', 'newer entry'),
+    bind('term-before', '{', 'previous term', 'Go to the previous change of term.', (state) => moveToTerm(state, -1)),
+    bind('term-after', '}', 'next term', 'Go to the next change of term.', (state) => moveToTerm(state, 1)),
     ...jumps(entryList),
     followKey((state) => logCursor.set(state, { index: isFollowing(state) ? cursorIndex(state) : null })),
     ...TRAVEL_KEYS,

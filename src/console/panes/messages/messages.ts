@@ -20,14 +20,7 @@ import { toggleHint } from './narration-dock.ts';
 import { describeLine } from './text.ts';
 import { renderTraceView } from './view.ts';
 
-const virtual = (action: string, key: string, summary: string, run: Binding['run']): Binding => ({
-  action,
-  keys: [key],
-  hint: null,
-  summary,
-  needs: 'virtual-time',
-  run,
-});
+const virtual = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'virtual-time' });
 
 function change(state: State, request: DebuggerRequest | null, missing: string): State {
   const refusal = readOnlyReason(state);
@@ -104,25 +97,33 @@ export const messagesView: View = {
   hasFrames: true,
   note: 'raftkv-tui debug steps through them',
   keys: [
-    virtual('nominate', 'e', 'Let the node try to win an election.', onNode('nominate')),
-    virtual('propose', 'w', 'Write x=1, x=2 and so on at the leader.', onNode('propose')),
-    virtual('replicate', 'r', "Replicate the leader's log to the node.", onNode('replicate')),
-    virtual('kill-or-restart', 'K', 'Kill the chosen node, or restart it.', onNode('kill-or-restart')),
-    virtual('time-out', 't', 'Let the node time out now.', onNode('timeout')),
-    virtual('next-change', 'n', 'Run until role, term or commit changes.', (state) =>
+    virtual('nominate', 'e', 'run an election', 'Let the node try to win an election.', onNode('nominate')),
+    virtual('propose', 'w', 'write a value', 'Write x=1, x=2 and so on at the leader.', onNode('propose')),
+    virtual('replicate', 'r', 'replicate log', "Replicate the leader's log to the node.", onNode('replicate')),
+    virtual('kill-or-restart', 'K', 'kill or restart', 'Kill the chosen node, or restart it.', onNode('kill-or-restart')),
+    virtual('time-out', 't', 'time out now', 'Let the node time out now.', onNode('timeout')),
+    virtual('next-change', 'n', 'next change', 'Run until role, term or commit changes.', (state) =>
       sendToDebugger(state, { type: 'next-change' }),
     ),
-    virtual('take-back', 'z', 'Undo the last key or command.', (state) => sendToDebugger(state, { type: 'undo' })),
-    virtual('hint', 'i', 'Show or hide the hint of an exercise.', toggleHint),
-    virtual('drop', 'x', 'Drop the marked message in flight.', onFlight('drop')),
-    virtual('deliver', 'D', 'Deliver the marked message now.', onFlight('deliver')),
-    virtual('hold', 'o', 'Hold the marked message back.', onFlight('hold')),
-    virtual('duplicate', 'c', 'Duplicate the marked message.', onFlight('duplicate')),
-    virtual('until', 'U', 'Run until a condition holds: opens the prompt.', (state) => openCommandLine(state, 'until ')),
-    virtual('slower', 's', 'Run more slowly.', (state) => changeSpeed(state, false)),
-    virtual('faster', 'S', 'Run faster.', (state) => changeSpeed(state, true)),
+    virtual('take-back', 'z', 'take back', 'Undo the last key or command.', (state) => sendToDebugger(state, { type: 'undo' })),
+    virtual('hint', 'i', 'show a hint', 'Show or hide the hint of an exercise.', toggleHint),
+    virtual('drop', 'x', 'drop message', 'Drop the marked message in flight.', onFlight('drop')),
+    virtual('deliver', 'D', 'deliver message', 'Deliver the marked message now.', onFlight('deliver')),
+    virtual('hold', 'o', 'hold message', 'Hold the marked message back.', onFlight('hold')),
+    virtual('duplicate', 'c', 'duplicate it', 'Duplicate the marked message.', onFlight('duplicate')),
+    virtual('until', 'U', 'run until', 'Run until a condition holds: opens the prompt.', (state) =>
+      openCommandLine(state, 'until '),
+    ),
+    virtual('slower', 's', 'run slower', 'Run more slowly.', (state) => changeSpeed(state, false)),
+    virtual('faster', 'S', 'run faster', 'Run faster.', (state) => changeSpeed(state, true)),
     {
-      ...bind('heartbeats', 'b', 'Unfold or fold heartbeats, and messages that are not in the paper.', toggleHeartbeats),
+      ...bind(
+        'heartbeats',
+        'b',
+        'show heartbeats',
+        'Unfold or fold heartbeats, and messages that are not in the paper.',
+        toggleHeartbeats,
+      ),
       hint: 'heartbeats',
     },
     ...RATE_KEYS,

@@ -38,7 +38,13 @@ export const problemsPage: Overlay<Problems> = {
   type: 'findings',
   kind: 'page',
   isFull: true,
-  globalKeys: [{ ...bind('findings', '!', 'List the problems; Enter opens the prompt with a fix.', openAt), leavesPage: true }],
+  globalKeys: [
+    {
+      ...bind('findings', '!', 'list problems', 'List the problems; Enter opens the prompt with a fix.', openAt),
+      group: 'basics',
+      leavesPage: true,
+    },
+  ],
   render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
   list,
   onKey: (state, own, key) =>

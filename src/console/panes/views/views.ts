@@ -20,9 +20,12 @@ export const viewMenu: Overlay<ViewMenu> = {
   type: 'views',
   kind: 'page',
   globalKeys: [
-    bind('views', 'V', 'List all views.', (state) =>
-      withOverlay<ViewMenu>(state, { type: 'views', cursor: tabsOf(state).indexOf(tabOf(state)) }),
-    ),
+    {
+      ...bind('views', 'V', 'all views', 'List all views.', (state) =>
+        withOverlay<ViewMenu>(state, { type: 'views', cursor: tabsOf(state).indexOf(tabOf(state)) }),
+      ),
+      group: 'views',
+    },
   ],
   render: (state, { cursor }, { width, height }, glyphs) => {
     const rows = tabsOf(state).map(({ id, title, about }, index) => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { DEFAULT_KEYMAP, VIEWS } from '../../../../src/console/panes/all.ts';
+import { VIEWS } from '../../../../src/console/panes/all.ts';
 import { listHelp } from '../../../../src/console/panes/help/entries.ts';
-import { labelAction } from '../../../../src/console/panes/help/labels.ts';
+import { registry } from '../../../../src/console/state/pane.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import { buildKeymap } from '../../../../src/console/terminal/key-preferences.ts';
 import { ConsoleSession } from '../../../support/console-session.ts';
@@ -14,7 +14,8 @@ const cellsOf = (state: State): readonly string[] =>
   listHelp(state, '').flatMap(({ short }) => (short ? `${short.keys} ${short.label}` : []));
 
 it('has two or three words for every action', () => {
-  for (const { action } of DEFAULT_KEYMAP) expect(labelAction(consoleState(), action).label).toMatch(/^\S+(?: \S+){1,2}$/);
+  const bindings = [...VIEWS.flatMap(({ keys }) => keys), ...registry.get(consoleState()).globalKeys];
+  for (const { label } of bindings) expect(label).toMatch(/^\S+(?: \S+){1,2}$/);
 });
 
 it.each(VIEWS.filter(({ onKey }) => onKey === undefined))('has the main keys of $title on its first page at 80x24', ({ id }) => {
