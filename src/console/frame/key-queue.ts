@@ -7,6 +7,7 @@
 import type { LineEditorInputEvent as Key } from '../../ops/shell/line-editor.ts';
 import { isMoveKey } from '../actions/list.ts';
 import { keyName, QUESTION_DEAD_MS } from '../input/key-input.ts';
+import { isLoadable } from '../state/load.ts';
 import { takeEffects } from '../state/messages.ts';
 import { isInField, overlayOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
@@ -22,7 +23,7 @@ const POLL_MS = 25;
 type KeyHandler = (state: State, key: Key) => State;
 
 const isModal = (state: State): boolean => overlayOf(state)?.isModal === true;
-const isLoading = (own: unknown): boolean => typeof (own as { readonly loading?: unknown }).loading === 'number';
+const isLoading = (own: object): boolean => isLoadable(own) && own.loading !== null;
 const isBusy = (state: State): boolean => !isInField(state) && (isModal(state) || [...state.slots.values()].some(isLoading));
 const isFinishing = (state: State): boolean => state.overlay !== null && overlayOf(state)?.isFinishing?.(state.overlay) === true;
 /** A change has been sent, or the view is reading its result. */

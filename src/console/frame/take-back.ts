@@ -1,6 +1,7 @@
 /** Holds the effects of a word's keys that cannot be taken back, and takes back the rest if the word turns out to be text. */
 
 import { returnToLive, showMoment } from '../actions/travel.ts';
+import { isLoadable } from '../state/load.ts';
 import { type Effect, emit, type Message, takeEffects } from '../state/messages.ts';
 import { type Slot, slot } from '../state/slot.ts';
 import type { State } from '../state/state.ts';
@@ -78,7 +79,7 @@ function takeBackPress(state: State, { before, after }: Press): State {
     const [old, pressed] = [own.get(before), own.get(after)];
     const changed = Object.entries(old).filter(([name, value]) => value !== pressed[name] && name !== 'effects');
     // A move in a paged list may have loaded other rows, so the list returns as a whole.
-    if (changed.length > 0) next = own.set(next, 'loading' in old ? { ...old, loading: null } : Object.fromEntries(changed));
+    if (changed.length > 0) next = own.set(next, isLoadable(old) ? { ...old, loading: null } : Object.fromEntries(changed));
   }
   return next;
 }

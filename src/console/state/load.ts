@@ -17,6 +17,9 @@ export interface Loading {
 export const NOT_LOADED: Loading = { loading: null, loadedAt: null };
 export const READ_DEADLINE_MS = 1_500;
 
+/** Whether `load` fills the slot that has this value. */
+export const isLoadable = (value: object): value is Loading => 'loading' in value;
+
 /** How often shown data are read again. A cluster that is polled is asked less often. */
 export const reloadMs = ({ status }: State): number => (status.polling === undefined ? 1_000 : 5_000);
 

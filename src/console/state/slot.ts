@@ -1,7 +1,7 @@
 /** A part of the state that only the modules which import its slot can read. Panes keep their state in slots. */
 
 interface Slots {
-  readonly slots: ReadonlyMap<object, unknown>;
+  readonly slots: ReadonlyMap<object, object>;
 }
 
 export interface Slot<T> {
