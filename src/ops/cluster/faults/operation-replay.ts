@@ -14,12 +14,6 @@ import { CrashableMemoryDisk } from '../../../store/storage/memory/memory-disk.t
 /** A long log takes seconds, during which the console must still read keys and statuses. */
 const RECORDS_PER_TURN = 128;
 
-export interface ReplayedDisk {
-  readonly disk: CrashableMemoryDisk;
-  /** Number of file changes that no completed sync covers. The simulated power loss may lose any of them. */
-  readonly unsynced: number;
-}
-
 export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperationRecord[]> {
   const all: DiskOperationRecord[] = [];
   for (let rest = log; ; ) {
@@ -32,13 +26,13 @@ export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperation
 }
 
 /** Replays all recorded disk operations of a node on a simulated disk. Rejects if the records contradict each other. */
-export async function replayDiskOperations(records: readonly DiskOperationRecord[]): Promise<ReplayedDisk> {
+export async function replayDiskOperations(records: readonly DiskOperationRecord[]): Promise<CrashableMemoryDisk> {
   const replay = new Replay(finishedSyncs(records));
   for (const [i, record] of records.entries()) {
     replay.step(record);
     if ((i + 1) % RECORDS_PER_TURN === 0) await new Promise<void>((resolve) => realClock.nextTurn(resolve));
   }
-  return { disk: replay.disk, unsynced: replay.unsynced };
+  return replay.disk;
 }
 
 /** Ids of completed syncs, as `life/id`. `life` counts the node's starts, since ids restart with each process. */
@@ -57,16 +51,10 @@ class Replay {
   readonly #ended: ReadonlySet<string>;
   #life = 0;
   #files = new Map<number, DiskFile>();
-  /** Number of changes since the last disk sync, by path of the file, or of the directory for renames. */
-  readonly #changes = new Map<string, number>();
 
   constructor(ended: ReadonlySet<string>) {
     this.#ended = ended;
     this.disk.keepsTrace = false;
-  }
-
-  get unsynced(): number {
-    return [...this.#changes.values()].reduce((sum, count) => sum + count, 0);
   }
 
   step({ operation, bytes }: DiskOperationRecord): void {
@@ -83,18 +71,15 @@ class Replay {
         break;
       case 'create':
         this.disk.create(at(operation.path), this.#onOpened(operation.file));
-        this.#changed(dirOf(operation.path));
         break;
       case 'open':
         this.disk.open(at(operation.path), this.#onOpened(operation.file));
         break;
       case 'rename':
         this.disk.rename(at(operation.from), at(operation.to), failIf);
-        this.#changed(dirOf(operation.to));
         break;
       case 'unlink':
         this.disk.unlink(at(operation.path), failIf);
-        this.#changed(dirOf(operation.path));
         break;
       default:
         this.#stepInFile(operation, bytes);
@@ -109,23 +94,17 @@ class Replay {
     switch (operation.op) {
       case 'write':
         this.#file(operation.file).write(restoreTrailingZeros(bytes, operation.size), operation.at, failIf);
-        this.#changed(this.#file(operation.file).path);
         break;
       case 'truncate':
         this.#file(operation.file).truncate(operation.size, failIf);
-        this.#changed(this.#file(operation.file).path);
         break;
       case 'sync':
         // A disk sync that never completed guarantees nothing. A completed one covers only the writes before its start, so it
         // takes effect at the record of its start.
-        if (!this.#hasEnded(operation.id)) break;
-        this.#file(operation.file).sync(failIf);
-        this.#changes.delete(this.#file(operation.file).path);
+        if (this.#hasEnded(operation.id)) this.#file(operation.file).sync(failIf);
         break;
       case 'syncDir':
-        if (!this.#hasEnded(operation.id)) break;
-        this.disk.syncDir(at(operation.path), failIf);
-        this.#changes.delete(at(operation.path));
+        if (this.#hasEnded(operation.id)) this.disk.syncDir(at(operation.path), failIf);
         break;
       case 'synced':
         break;
@@ -134,10 +113,6 @@ class Replay {
 
   #hasEnded(id: number): boolean {
     return this.#ended.has(`${this.#life}/${id}`);
-  }
-
-  #changed(place: string): void {
-    this.#changes.set(place, (this.#changes.get(place) ?? 0) + 1);
   }
 
   #onOpened(number: number): ErrorFirstResultCallback<DiskFile> {
@@ -158,10 +133,6 @@ class Replay {
 function at(path: string): string {
   assert(!path.split('/').includes('..'), 'a path stays in its directory', () => ({ path }));
   return path === '' ? '' : `/${path}`;
-}
-
-function dirOf(path: string): string {
-  return at(path.slice(0, Math.max(0, path.lastIndexOf('/'))));
 }
 
 function failIf(error: Error | null): void {

@@ -13,7 +13,7 @@ import { decodeInTurns, replayDiskOperations } from './operation-replay.ts';
  * survive, torn at sector boundaries. Rejects with a ClusterError if the node has no log of disk operations.
  */
 export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<void> {
-  const { disk } = await replayDiskOperations(await decodeInTurns(await readDiskOperationLog(dir, id)));
+  const disk = await replayDiskOperations(await decodeInTurns(await readDiskOperationLog(dir, id)));
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);
   const draft = `${data}.kept`;

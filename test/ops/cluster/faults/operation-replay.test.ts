@@ -30,10 +30,9 @@ const CREATED = [
 
 describe('the replay of a power loss', () => {
   it('keeps synced data, whatever happens to the rest', async () => {
-    const { disk, unsynced } = await replayDiskOperations(
+    const disk = await replayDiskOperations(
       records(...CREATED, write(0, 'kept'), { op: 'sync', file: 1, id: 2 }, { op: 'synced', id: 2 }, write(4, 'lost')),
     );
-    expect(unsynced).toBe(1);
     const kept = (share: number): string => disk.afterPowerLoss(createSeededRandom(1), share).peek('/log').toString().slice(0, 8);
     expect(kept(0).slice(0, 4)).toBe('kept');
     expect(kept(0)).not.toContain('lost');
@@ -42,12 +41,11 @@ describe('the replay of a power loss', () => {
 
   it('does not count an unfinished sync, nor writes that came after a sync began', async () => {
     const begun = await replayDiskOperations(records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }));
-    expect(begun.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
+    expect(begun.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
     const overtaken = await replayDiskOperations(
       records(...CREATED, { op: 'sync', file: 1, id: 2 }, write(0, 'lost'), { op: 'synced', id: 2 }),
     );
-    expect(overtaken.unsynced).toBe(1);
-    expect(overtaken.disk.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
+    expect(overtaken.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
   });
 
   it('does not confuse syncs of different processes that have the same id', async () => {
@@ -62,11 +60,11 @@ describe('the replay of a power loss', () => {
         { op: 'synced', id: 2 },
       ),
     );
-    expect(replayed.unsynced).toBe(1);
+    expect(replayed.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
   });
 
   it('loses a name that was never synced, and keeps the initial files', async () => {
-    const { disk } = await replayDiskOperations(
+    const disk = await replayDiskOperations(
       records(
         [{ op: 'found', path: 'meta', size: 6 }, 'meta'],
         { op: 'start' },
@@ -134,7 +132,7 @@ describe('a log of entries', () => {
         const [disk, log, world] = [new CrashableMemoryDisk(random.fork('order')), new MemoryLog(), new LogWorld()];
         disk.crashAt = steps;
         live(disk, log, world, random);
-        const after = (await replayDiskOperations(log.records)).disk.afterPowerLoss(random);
+        const after = (await replayDiskOperations(log.records)).afterPowerLoss(random);
         const moved = new CrashableMemoryDisk();
         for (const path of after.paths()) moved.put(`${DIR}${path}`, after.peek(path));
         const { error, recovered } = openOn(moved);
