@@ -35,6 +35,7 @@ export interface Span {
   /** True draws the text in inverse video: the single cell under the cursor. */
   readonly inverse: boolean;
   readonly target?: ClickTarget;
+  readonly isTextCursor?: true;
 }
 
 /** The target of a click on a span. `row`: a position in the view's list; `item`: one in an open menu or page. */
@@ -57,6 +58,11 @@ export function span(text: string, style: Style = 'plain', strong = false): Span
 }
 
 export const dim = (text: string): Span => span(text, 'dim');
+
+/** Marks where typed text appears, and takes no cell. The terminal's cursor goes there, and an input method shows its candidates. */
+export const TEXT_CURSOR: Span = { ...span(''), isTextCursor: true };
+
+export const withoutTextCursor = (line: Row): Row => line.filter(({ isTextCursor }) => !isTextCursor);
 
 export function withText(each: Span, text: string): Span {
   return { ...each, text, cells: measureTextWidth(text) };

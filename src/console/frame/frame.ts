@@ -3,7 +3,7 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapTextByWord } from '../../base/text/cell-width.ts';
 import { bodyRows, innerArea, isFramed, MIN_SIZE, sizeClass } from '../drawing/layout.ts';
-import { fitRows, plainText, type Row, textRow, truncateRow } from '../drawing/rows.ts';
+import { fitRows, plainText, type Row, rowWidth, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { type Drawing, overlayOf, renderDocks, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
@@ -27,16 +27,25 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
   const docks = renderDocks(state, glyphs);
   const body = renderBody(docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } }, glyphs);
   const status = renderStatusLine(state, columns, glyphs, live.wall);
-  const cursor = status.x === null ? body.cursor && { x: body.cursor.x, y: body.cursor.y + 2 } : { x: status.x, y: rows - 2 };
   const parts = {
     header: [renderHeader(state, columns, glyphs)],
     tabs: [renderTabs(state, columns, glyphs)],
-    body: body.rows,
+    body,
     docks,
-    footer: [status.row, renderFooter(state, columns, glyphs)],
-    cursor,
+    footer: [status, renderFooter(state, columns, glyphs)],
+    cursor: null,
   };
-  return mapParts(parts, (lines) => lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)));
+  const fitted = mapParts(parts, (lines) => lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)));
+  return { ...fitted, cursor: findTextCursor(PART_NAMES.flatMap((name) => fitted[name])) };
+}
+
+/** Only the field that gets the keys draws a text cursor. */
+function findTextCursor(rows: readonly Row[]): Drawing['cursor'] {
+  for (const [y, row] of rows.entries()) {
+    const at = row.findIndex(({ isTextCursor }) => isTextCursor);
+    if (at >= 0) return { x: rowWidth(row.slice(0, at)), y };
+  }
+  return null;
 }
 
 /** All rows of the screen in one list, in which a click finds its target. */
@@ -46,17 +55,16 @@ export function renderFrame(state: State, glyphs: Glyphs): Drawing {
 }
 
 /** The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the view. */
-function renderBody(state: State, glyphs: Glyphs): Drawing {
+function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
   const [body, area] = [{ width: state.size.columns, height: bodyRows(state.size) }, innerArea(state.size)];
   const border = Number(isFramed(state.size));
   const framed = (rows: readonly Row[], height: number): readonly Row[] =>
     border === 0 ? fitRows(rows, height) : framePanel(rows, body.width, height, glyphs);
   const [view, overlay] = [viewOf(state), overlayOf(state)];
   const own = (state.overlay && overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ?? [];
-  if (overlay?.isFull) return { rows: framed(own, body.height), cursor: null };
+  if (overlay?.isFull) return framed(own, body.height);
   const panel = own.length === 0 ? [] : framed(own, own.length + border);
-  const drawn = view.render(state, view.hasFrames ? body : area, glyphs);
-  const { rows, cursor } = 'rows' in drawn ? drawn : { rows: drawn, cursor: null };
+  const rows = view.render(state, view.hasFrames ? body : area, glyphs);
   const height = body.height - panel.length;
   // A frame of which only the title would remain is left out.
   const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
@@ -64,10 +72,7 @@ function renderBody(state: State, glyphs: Glyphs): Drawing {
   const rest = { width: body.width, height: height - used };
   const history = rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history === 'all');
   const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : [...framed(rows, used), ...history];
-  return {
-    rows: [...fitRows(above, height), ...panel],
-    cursor: overlay === undefined && cursor ? { ...cursor, x: cursor.x + border } : null,
-  };
+  return [...fitRows(above, height), ...panel];
 }
 
 /** The height of a view's frame. It changes in steps, so that the panels below it seldom move. */

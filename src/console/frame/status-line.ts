@@ -9,7 +9,7 @@ import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
 import { describeWayOut, findingsOf, healthOf, problemsOf } from '../state/diagnosis.ts';
 import { shownOutage } from '../state/outage-reports.ts';
-import { isInField, overlayOf, type StatusLine, viewOf } from '../state/pane.ts';
+import { isInField, overlayOf, viewOf } from '../state/pane.ts';
 import type { Moment } from '../state/recording-navigator.ts';
 import type { Severity, State } from '../state/state.ts';
 import { word } from '../state/word.ts';
@@ -23,11 +23,11 @@ export const NOTICE_STYLES: Readonly<Record<Severity, Style>> = { info: 'plain',
 const BAND_CELLS = 45;
 
 /** `wall` is the present time, even if a past moment is shown. */
-export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): StatusLine {
+export function renderStatusLine(state: State, width: number, glyphs: Glyphs, wall: number): Row {
   const own = state.overlay && overlayOf(state)?.statusLine?.(state, state.overlay, width, glyphs);
   const needsInput = isInField(state) || isAtQuestion(state) || overlayOf(state)?.kind === 'menu';
-  if (word.get(state).held.length > 0 && !(own && needsInput)) return { row: waitingRow(state, width, glyphs), x: null };
-  return own || { row: truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis), x: null };
+  if (word.get(state).held.length > 0 && !(own && needsInput)) return waitingRow(state, width, glyphs);
+  return own || truncateRow(noticeRow(state, width, glyphs, wall), width, glyphs.ellipsis);
 }
 
 /** Stands in for the notice of an effect that has not begun. */

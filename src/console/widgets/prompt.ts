@@ -11,16 +11,10 @@ import {
 import type { LineEditorState } from '../../ops/shell/line-editor.ts';
 import { listCommands } from '../../ops/shell/pasted-text.ts';
 import type { Prompt } from '../actions/prompt.ts';
-import { dim, type Row, span } from '../drawing/rows.ts';
+import { dim, type Row, span, TEXT_CURSOR } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
-export function renderPromptLine(
-  prompt: string,
-  line: LineEditorState,
-  width: number,
-  glyphs: Glyphs,
-  ghost = '',
-): { readonly row: Row; readonly x: number } {
+export function renderPromptLine(prompt: string, line: LineEditorState, width: number, glyphs: Glyphs, ghost = ''): Row {
   const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), glyphs.ellipsis);
   const room = Math.max(2, width - measureTextWidth(lead) - 1);
   const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
@@ -29,10 +23,7 @@ export function renderPromptLine(
   const right = textPrefixOfWidth(afterCursor, room - used);
   const grey =
     right === '' && line.search === null ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used)) : '';
-  return {
-    row: [span(lead, 'title'), span(left), span(right), span(grey, 'ghost')],
-    x: measureTextWidth(lead) + used,
-  };
+  return [span(lead, 'title'), span(left), TEXT_CURSOR, span(right), span(grey, 'ghost')];
 }
 
 function searchPrompt(line: LineEditorState): string {

@@ -2,16 +2,20 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { nextGraphemeBoundary } from '../../../base/text/graphemes.ts';
 import { type LineEditorState, lineAround } from '../../../ops/shell/line-editor.ts';
 import type { Area } from '../../drawing/layout.ts';
-import { dim, type Row, span, truncateRow } from '../../drawing/rows.ts';
+import { dim, type Row, span, TEXT_CURSOR, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { textBeforeCursor } from '../../widgets/prompt.ts';
 
 const MIN_ROWS = 3;
 
-export function renderTextRows({ text, cursor }: LineEditorState, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderTextRows(
+  { text, cursor }: LineEditorState,
+  { width, height }: Area,
+  glyphs: Glyphs,
+  hasCursor: boolean,
+): readonly Row[] {
   const lines = text.split(/\r?\n/);
   const current = text.slice(0, cursor).split('\n').length - 1;
   const digits = String(lines.length).length;
@@ -19,11 +23,10 @@ export function renderTextRows({ text, cursor }: LineEditorState, { width, heigh
   const top = clamp(current - Math.floor(height / 2), 0, Math.max(0, lines.length - height));
   const cursorRow = (): Row => {
     const { start, end } = lineAround(text, cursor);
-    const next = Math.min(end, nextGraphemeBoundary(text, cursor));
     return [
       span(textBeforeCursor(text.slice(start, cursor), room - Math.min(8, room - 2), glyphs)),
-      { ...span(text.slice(cursor, next) || ' '), inverse: true },
-      span(sanitizeUntrustedText(text.slice(next, end), room)),
+      ...(hasCursor ? [TEXT_CURSOR] : []),
+      span(sanitizeUntrustedText(text.slice(cursor, end), room)),
     ];
   };
   const rows = lines.slice(top, top + height).map((line, i): Row => {

@@ -8,7 +8,6 @@ import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { StatusLine } from '../../state/pane.ts';
 import { renderValueChange } from '../../widgets/key-parts.ts';
 import { entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { renderTextRows } from './text-rows.ts';
@@ -28,20 +27,22 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
   const words = (notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)).map((text) =>
     textRow(` ${text}`, style),
   );
-  if (stage === 'typing') return [title, ...words, ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs)];
+  const takesText = isEditable(edit) && !edit.isLeaving;
+  if (stage === 'typing')
+    return [title, ...words, ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs, takesText)];
   if (stage === 'busy') return [title, ...words];
   const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', { width, height: height - words.length - 1 });
   return [title, ...words, ...change];
 }
 
-export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): StatusLine {
+export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
   const { line, base, layout } = edit;
-  if (edit.isLeaving) return { row: [span(' Save your changes? ', 'warn'), span(' y/n ', 'active')], x: null };
-  if (!isEditable(edit)) return { row: textRow(' This value cannot be edited here.', 'dim'), x: null };
+  if (edit.isLeaving) return [span(' Save your changes? ', 'warn'), span(' y/n ', 'active')];
+  if (!isEditable(edit)) return textRow(' This value cannot be edited here.', 'dim');
   const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
   if (layout === null) facts.push(...describeLineEnds(line.text, base?.value ?? ''));
   else facts.push(findJsonSyntaxError(line.text) === null ? 'will be stored on one line, as it was' : 'not valid JSON');
-  return { row: textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim'), x: null };
+  return textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim');
 }
 
 function describeLineEnds(text: string, stored: string): readonly string[] {

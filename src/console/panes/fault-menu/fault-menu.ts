@@ -49,7 +49,7 @@ export const faultMenu: Overlay<Menu> = {
   render: renderFaultMenu,
   statusLine: (state, own) => {
     const item = buildFaultMenu(state, own.nodes, own.client).find(({ key }) => key === own.selected);
-    return { row: item === undefined ? [] : [dim(' Command: '), span(escapeForTerminal(item.line), 'bold')], x: null };
+    return item === undefined ? [] : [dim(' Command: '), span(escapeForTerminal(item.line), 'bold')];
   },
   list,
   onKey,

@@ -5,12 +5,13 @@ import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
-import { clickable, dim, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
+import { clickable, dim, fitRows, highlight, type Row, span, TEXT_CURSOR, textRow } from '../../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { type HelpEntry, type List, type Overlay, viewArea } from '../../state/pane.ts';
 import { closed, type State, withOverlay } from '../../state/state.ts';
+import { textBeforeCursor } from '../../widgets/prompt.ts';
 import { listHelp } from './entries.ts';
 import { drawPage, entriesOf, findNeighbour, GAP, heading, type Line, layOutSheet, type Page } from './sheet.ts';
 
@@ -175,10 +176,9 @@ function drawEntries(state: State, overlay: Help, { width, height }: Area, glyph
 }
 
 function helpView(state: State, overlay: Help, area: Area, glyphs: Glyphs): readonly Row[] {
-  const note: Row =
-    overlay.filtering || overlay.filter !== ''
-      ? [dim('filter '), span(`${sanitizeUntrustedText(overlay.filter, 20)}${overlay.filtering ? '_' : ''}`, 'key')]
-      : [span('/', 'key'), dim(' filter  '), span('Enter', 'key'), dim(' run  '), span('Esc', 'key'), dim(' close')];
+  const note: Row = overlay.filtering
+    ? [dim('filter '), span(textBeforeCursor(overlay.filter, 20, glyphs), 'key'), TEXT_CURSOR, span('_', 'key')]
+    : [span('/', 'key'), dim(' filter  '), span('Enter', 'key'), dim(' run  '), span('Esc', 'key'), dim(' close')];
   const title = panelTitle(overlay.palette ? 'PALETTE' : 'HELP', area.width, glyphs, note);
   return [title, ...drawEntries(state, overlay, area, glyphs)].slice(0, area.height);
 }

@@ -19,7 +19,7 @@ import { type Area, innerArea } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
 import { dim, type Row, type Style, span, textRow, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import type { Hint, StatusLine } from '../../state/pane.ts';
+import type { Hint } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderValueChange } from '../../widgets/key-parts.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
@@ -125,7 +125,7 @@ function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
   ];
 }
 
-export function renderActionLine(action: KeyAction, width: number, glyphs: Glyphs): StatusLine {
+export function renderActionLine(action: KeyAction, width: number, glyphs: Glyphs): Row {
   const { verb, stage, selections, line, run } = action;
   if (stage === 'naming') {
     const label = soleSourceOf(selections) !== null ? 'new name' : 'into the folder';
@@ -141,7 +141,7 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
     stopping: 'Stopping after this step.',
     report: '',
   };
-  return { row: textRow(` ${texts[stage]}`, 'dim'), x: null };
+  return textRow(` ${texts[stage]}`, 'dim');
 }
 
 export function listActionHints(action: KeyAction): readonly Hint[] {

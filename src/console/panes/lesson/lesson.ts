@@ -5,9 +5,10 @@ import { LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
 import { LESSON_FAQ_ENTRIES } from '../../../ops/explain/lesson-topics.ts';
 import { runLine } from '../../actions/commands.ts';
 import { bodyRows } from '../../drawing/layout.ts';
+import { withoutTextCursor } from '../../drawing/rows.ts';
 import { keyLabel } from '../../input/keymap.ts';
 import { emit } from '../../state/messages.ts';
-import type { Dock, HelpEntry } from '../../state/pane.ts';
+import { type Dock, type HelpEntry, isInField } from '../../state/pane.ts';
 import { goTo, type LessonState, notify, type State } from '../../state/state.ts';
 import { LESSON_LETTERS, lessonKey, lessonKeys } from './keys.ts';
 import { renderLessonPane } from './view.ts';
@@ -23,10 +24,12 @@ const labelsOf =
 const isCovered = ({ moment }: State): boolean => moment?.election !== undefined;
 
 export const lessonDock: Dock = {
-  render: (state, glyphs) =>
-    state.lesson === null || isCovered(state)
-      ? []
-      : renderLessonPane(state.lesson, state.size.columns, bodyRows(state.size), glyphs, labelsOf(state)),
+  render: (state, glyphs) => {
+    if (state.lesson === null || isCovered(state)) return [];
+    const rows = renderLessonPane(state.lesson, state.size.columns, bodyRows(state.size), glyphs, labelsOf(state));
+    const takesGuess = state.overlay === null && !isInField(state) && !state.lesson.shown.past;
+    return takesGuess ? rows : rows.map(withoutTextCursor);
+  },
   onKey,
   hints: (state) => {
     if (state.lesson === null || isCovered(state)) return [];

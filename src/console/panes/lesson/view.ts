@@ -8,7 +8,7 @@ import type { DrawingStyle } from '../../../lab/lesson/figure.ts';
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { describeVerdict, LESSON_PANE_TEXTS } from '../../../lab/lesson/wording.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
-import { dim, fitRows, type Row, type Style, span } from '../../drawing/rows.ts';
+import { dim, fitRows, type Row, type Style, span, TEXT_CURSOR } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { LessonState } from '../../state/state.ts';
 import { drawBox } from '../../widgets/box.ts';
@@ -102,7 +102,13 @@ function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs
 }
 
 function guessRow({ unit, chosen }: LessonPage, typed: string): Row {
-  return [span('  > ', 'key'), span(`${typed === '' ? (chosen ?? '') : typed}_`, 'bold'), dim(` ${unit}`)];
+  return [
+    span('  > ', 'key'),
+    span(typed === '' ? (chosen ?? '') : typed, 'bold'),
+    TEXT_CURSOR,
+    span('_', 'bold'),
+    dim(` ${unit}`),
+  ];
 }
 
 function figureRows({ figure }: LessonPage, width: number): readonly Row[] {

@@ -19,10 +19,10 @@ import {
 } from '../../actions/prompt.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { panelTitle } from '../../drawing/panel.ts';
-import { dim, type Row, type Style, span } from '../../drawing/rows.ts';
+import { dim, type Row, type Style, span, withoutTextCursor } from '../../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
-import { type Drawing, homeOf, type List, type View, viewArea } from '../../state/pane.ts';
+import { homeOf, type List, type View, viewArea } from '../../state/pane.ts';
 import { slot } from '../../state/slot.ts';
 import { goTo, type State } from '../../state/state.ts';
 import { blanks } from '../../widgets/box.ts';
@@ -89,7 +89,7 @@ export const shellView: View = {
   render: renderShellView,
 };
 
-function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs): Drawing {
+function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   const { prompt, back: scrolled } = shell.get(state);
   const menu = renderCandidates(prompt, width, clamp(height - 4, 0, 8), glyphs);
   const note = previewRow(prompt, width, glyphs);
@@ -99,15 +99,16 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
   const title = panelTitle('SHELL', width, glyphs, remark);
-  const { row, x } = renderPromptLine(
+  const line = renderPromptLine(
     escapeForTerminal(promptText(state)),
     prompt.line,
     width - 1,
     glyphs,
     suggestFromHistory(prompt.line.text, state.history),
   );
-  const rows = [title, ...[...shown, row].map((each) => [blanks(1), ...each]), ...note, ...menu];
-  return { rows, cursor: { x: x + 1, y: 1 + shown.length } };
+  // An open overlay gets the keys.
+  const row = state.overlay === null ? line : withoutTextCursor(line);
+  return [title, ...[...shown, row].map((each) => [blanks(1), ...each]), ...note, ...menu];
 }
 
 function welcomeRows(glyphs: Glyphs): readonly Row[] {
