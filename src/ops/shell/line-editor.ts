@@ -80,6 +80,15 @@ export function applyLineEditorInput(
   return withoutEffect(edit === undefined ? state : edit(state));
 }
 
+const DELETING_KEYS = ['backspace', 'ctrl-h', 'ctrl-u', 'ctrl-w', 'alt-backspace'];
+
+/** Edits a field whose cursor stays at its end. Null unless the key types or deletes; a paste does neither. */
+export function editAtEnd(text: string, key: LineEditorInputEvent): string | null {
+  if (key.type === 'text') return text + stripControls(key.text);
+  if (key.type === 'paste' || !DELETING_KEYS.includes(key.name)) return null;
+  return EDITS[key.name]?.(replaceEditorText(EMPTY_LINE_EDITOR_STATE, text)).text ?? null;
+}
+
 const PAGE_LINES = 10;
 const LINE_MOVES: Readonly<Record<string, number>> = { up: -1, down: 1, 'page-up': -PAGE_LINES, 'page-down': PAGE_LINES };
 
@@ -234,15 +243,12 @@ function editSearch(
   history: readonly string[],
 ): LineEditorResult {
   if (key.type !== 'key') return withoutEffect(seek(state, search.query + stripControls(key.text), 0, history));
+  const query = editAtEnd(search.query, key);
+  if (query !== null) return withoutEffect(seek(state, query, 0, history));
   switch (key.name) {
     case 'ctrl-r':
     case 'up':
       return withoutEffect(seek(state, search.query, search.found === null ? 0 : search.found + 1, history));
-    case 'backspace':
-    case 'ctrl-h':
-      return withoutEffect(
-        seek(state, search.query.slice(0, previousGraphemeBoundary(search.query, search.query.length)), 0, history),
-      );
     case 'ctrl-g':
     case 'ctrl-c':
       return withoutEffect(replaceEditorText(state, search.before));

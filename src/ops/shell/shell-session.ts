@@ -21,6 +21,7 @@ import {
   applyLineEditorInput,
   clearEditorLine,
   EMPTY_LINE_EDITOR_STATE,
+  editAtEnd,
   type LineEditorInputEvent,
   type LineEditorState,
   replaceEditorText,
@@ -295,13 +296,11 @@ export class ShellSession {
     let typed = '';
     return new Promise((resolve) => {
       this.#answer = (key) => {
-        if (key.type === 'text') {
-          typed += key.text;
-          return this.#write(escapeForTerminal(key.text));
-        }
-        if (key.type === 'key' && key.name === 'backspace' && typed !== '') {
-          typed = typed.slice(0, -1);
-          return this.#write('\b \b');
+        const edited = editAtEnd(typed, key);
+        if (edited !== null) {
+          const [added, deleted] = [edited.slice(typed.length), typed.slice(edited.length)];
+          typed = edited;
+          return this.#write('\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added));
         }
         this.#answer = null;
         this.#write('\n');

@@ -67,6 +67,12 @@ async function shows(...lines: string[]): Promise<void> {
 }
 
 describe('the shell at a terminal', () => {
+  it('clears a typed confirmation with Ctrl-U', async () => {
+    await type('rot all --force\r', '名字', '\x15', 'ab');
+    await output.until((text) => text.includes('ab'));
+    expect(screen().join('')).toMatch(/to confirm: ?ab$/);
+  });
+
   it('runs lines and shows results under them', async () => {
     await type('put user:1 "a b"\r', 'get user:1\r');
     await output.until((text) => text.includes('"a b"') && text.trimEnd().endsWith('test n1*>'));

@@ -1,6 +1,7 @@
 /** The help is a cheat sheet of the keys, followed by a list of the commands. With a filter, and as the palette, it is one list. */
 
 import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import { editAtEnd } from '../../../ops/shell/line-editor.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
@@ -66,13 +67,9 @@ export const helpPage: Overlay<Help> = {
     if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?')))
       return own.filter === '' || own.palette ? closed(state) : open(state);
     if (!own.filtering && name === '/') return withOverlay(state, { ...own, filtering: true });
-    if (!own.filtering || (key.type !== 'text' && name !== 'backspace'))
-      return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
-    return withOverlay(state, {
-      ...own,
-      filter: key.type === 'text' ? own.filter + key.text : own.filter.slice(0, -1),
-      cursor: 0,
-    });
+    const filter = own.filtering ? editAtEnd(own.filter, key) : null;
+    if (filter === null) return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
+    return withOverlay(state, { ...own, filter, cursor: 0 });
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
 };

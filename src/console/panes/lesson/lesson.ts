@@ -87,6 +87,8 @@ function onControlKey(state: State, lesson: LessonState, name: string): State | 
       return shown.exercise === undefined ? null : emit(send(state, { type: 'exercise' }), { type: 'quit', detach: false });
     case 'backspace':
       return typed === '' ? send(state, { type: 'back' }) : withTyped(state, lesson, typed.slice(0, -1));
+    case 'ctrl-u':
+      return typed === '' ? null : withTyped(state, lesson, '');
     case 'enter':
       return send(state, typed === '' ? { type: 'next' } : { type: 'guess', value: Number(typed) });
     case 'r':
