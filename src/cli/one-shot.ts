@@ -3,9 +3,10 @@
 import { NoAnswerError } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
-import type { CommandArgs, CommandContext, CommandSpec } from '../ops/commands/command.ts';
+import type { CommandArgs, CommandContext, CommandResult, CommandSpec } from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { refreshFor } from '../ops/commands/fresh-status.ts';
+import { withFullWidthAdvice } from '../ops/commands/full-width.ts';
 import { prepareCommand } from '../ops/commands/gate.ts';
 import { applyOutputFormat } from '../ops/commands/output.ts';
 import { commandLineWordsFromArgv } from '../ops/commands/parse-arguments.ts';
@@ -38,6 +39,8 @@ export async function runOneShot(
   if (opened instanceof NoAnswerError)
     return printCommandResult(io, globals, { ...commandResultFromError(opened, false), exit: 4 });
   const { args, driver } = opened;
+  const print = (result: CommandResult): Promise<number> =>
+    printCommandResult(io, globals, withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]));
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
@@ -76,9 +79,9 @@ export async function runOneShot(
     if (isAdd && answer.exit === 0) announce();
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
-    return await printCommandResult(io, globals, result);
+    return await print(result);
   } catch (error) {
-    return await printCommandResult(io, globals, commandResultFromError(error, false));
+    return await print(commandResultFromError(error, false));
   } finally {
     interrupt.done();
     await driver.close();

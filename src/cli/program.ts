@@ -44,13 +44,14 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     const json = argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
-    if (!(error instanceof CommanderError)) return printCommandError(io, { json, color: false }, completeRefusal(error, argv));
+    const refuse = (cause: unknown): Promise<number> => printCommandError(io, { json, color: false }, cause, argv);
+    if (!(error instanceof CommanderError)) return refuse(completeRefusal(error, argv));
     try {
       const own = isTranslated ? null : await translate(argv);
       if (own !== null) return await runCli(own, io, true);
-      return printCommandError(io, { json, color: false }, explainArgvMistake(error.message.replace(/^error: /, ''), argv));
+      return refuse(explainArgvMistake(error.message.replace(/^error: /, ''), argv));
     } catch (refusal) {
-      return printCommandError(io, { json, color: false }, refusal);
+      return refuse(refusal);
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Explains a key that has no function: what it is, and where all keys are listed. */
+import { FULL_WIDTH } from '../../ops/commands/full-width.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { keyLabel } from './keymap.ts';
 
@@ -8,7 +9,7 @@ const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
   [/\p{Script=Greek}/u, 'a Greek letter'],
   [/\p{Script=Hebrew}/u, 'a Hebrew letter'],
   [/\p{Script=Arabic}/u, 'an Arabic letter'],
-  [/[\uff01-\uff5e]/u, 'a full-width character'],
+  [FULL_WIDTH, 'a full-width character'],
   [/\p{Script=Hiragana}|\p{Script=Katakana}|\p{Script=Han}|\p{Script=Hangul}|\p{Script=Bopomofo}/u, 'text of an input method'],
   [/\p{L}/u, 'a letter of another layout'],
 ];

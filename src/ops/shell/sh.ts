@@ -7,6 +7,7 @@ import type { ActiveFault, ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import type { CommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
+import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
@@ -77,7 +78,7 @@ async function runScript(
       journal = updateJournal(journal, labelOfLine(line), result);
       lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
       if (result.lines.length === 0 && result.json === null) continue;
-      const code = await printCommandResult(io, globals, withFinalNewline(result));
+      const code = await printCommandResult(io, globals, withFinalNewline(withFullWidthAdvice(result, line)));
       if (exit === 0) exit = code;
     }
     return interrupt.signal.aborted && exit === 0 ? 1 : exit;

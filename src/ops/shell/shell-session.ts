@@ -6,6 +6,7 @@ import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
+import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import type { EditorOutcome, ValueEditor } from '../commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
@@ -253,7 +254,7 @@ export class ShellSession {
       };
       const prepared = await prepareShellLine(text, context);
       if (!prepared.ok) {
-        this.#show(prepared.problem);
+        this.#show(withFullWidthAdvice(prepared.problem, text));
         return false;
       }
       const { action, consequence, run } = prepared.command;
@@ -267,7 +268,7 @@ export class ShellSession {
       const result = await run();
       this.#journal = updateJournal(this.#journal, labelOfLine(text), result);
       this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
-      this.#show(result);
+      this.#show(withFullWidthAdvice(result, text));
       return !stopsCommandList(result.exit) && !controller.signal.aborted;
     } finally {
       this.#running = null;

@@ -1,8 +1,10 @@
 /** Prints the results and errors of commands. With --json, standard output has one JSON document and nothing else. */
+
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
 import { commandResultFromError, ERROR_MARK, isFailedCommandResult } from '../commands/failure.ts';
+import { withFullWidthAdvice } from '../commands/full-width.ts';
 import { formatAsJson, formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../commands/render-result.ts';
 import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
 
@@ -49,9 +51,9 @@ export async function printLinesOrJson(io: CliIo, style: Style, lines: readonly 
   );
 }
 
-export async function printCommandError(io: CliIo, style: Style, error: unknown, changes = false): Promise<number> {
+export async function printCommandError(io: CliIo, style: Style, error: unknown, argv: readonly string[] = []): Promise<number> {
   if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error) io.err.write(`${error.stack ?? error.message}\n`);
-  return printCommandResult(io, style, commandResultFromError(error, changes));
+  return printCommandResult(io, style, withFullWidthAdvice(commandResultFromError(error, false), argv));
 }
 
 function printFailure(io: CliIo, result: CommandResult): void {
