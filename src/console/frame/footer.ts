@@ -27,6 +27,11 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
   }
   if (view.onKey !== undefined) return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
+  const chinese = registry.get(state).docks.find((dock) => dock.isChinese?.(state));
+  if (chinese !== undefined) {
+    const fixed = pinned.flatMap((each) => hintOf({ ...each, hint: each.chineseHint ?? each.hint }));
+    return renderHints(chinese.hints(state), fixed, width, glyphs);
+  }
   const usual = withReplayHint(state, defaultHints(state, view));
   return renderHints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
 }

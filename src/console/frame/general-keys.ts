@@ -111,6 +111,7 @@ export const GENERAL_KEYS: readonly Binding[] = [
     ...bind('quit', 'q', 'quit the console', 'Quit, as :q does; nodes that this console started stop.', askToQuit),
     group: 'basics',
     hint: 'quit',
+    chineseHint: '退出程序',
     isPinned: true,
   },
   {

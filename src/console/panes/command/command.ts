@@ -60,6 +60,7 @@ export const commandLine: Overlay<CommandLine> = {
       ),
       group: 'basics',
       hint: 'command',
+      chineseHint: '命令',
       isPinned: true,
       leavesPage: true,
     },

@@ -49,6 +49,7 @@ export const helpPage: Overlay<Help> = {
       ...bind('help', '?', 'this help', 'Show all keys and commands; Enter runs the chosen one.', open),
       group: 'basics',
       hint: 'help',
+      chineseHint: '帮助',
       isPinned: true,
       leavesPage: true,
     },

@@ -38,6 +38,7 @@ export const lessonDock: Dock = {
       ({ key, hint }) => [key, hint[language]],
     );
   },
+  isChinese: (state) => state.lesson?.shown.language === 'zh' && !isCovered(state),
   help: (state) => [...keyEntries(state), ...questionEntries(state)],
   update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
 };

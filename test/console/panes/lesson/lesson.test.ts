@@ -170,6 +170,20 @@ describe('the keys of a lesson', () => {
     for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^│.${node} `, 'm'));
   });
 
+  it('take a guess at the cursor, and clear it with Ctrl-U', () => {
+    const typed = press(shownIn(consoleState(), { kind: 'guess', unit: 'ms' }), ['42']).state;
+    const lines = text(typed).split('\n');
+    const y = lines.findIndex((line) => line.includes('> 42_'));
+    expect.soft(renderFrame(typed, UTF8_GLYPHS).cursor).toEqual({ x: lines[y]?.indexOf('_'), y });
+    expect.soft(renderFrame(press(typed, ['?']).state, UTF8_GLYPHS).cursor).toBeNull();
+    expect.soft(text(press(typed, ['ctrl-u']).state)).toContain('> _ ms');
+  });
+
+  it.each([80, 200])('have only Chinese hints in a Chinese lesson at %i columns', (columns) => {
+    const state = shownIn(consoleState({ columns, rows: 24 }), { language: 'zh', kind: 'explain' });
+    expect(text(state).split('\n').at(-1)).toBe(' Enter 继续  Backspace 上一页  z 折叠  Q 退出本课  : 命令  ? 帮助  q 退出程序 ');
+  });
+
   it('open the exercise, and remove the last words of the previous lesson', () => {
     const state = shownIn(
       { ...consoleState(), narration: 'The lesson has ended.' },
