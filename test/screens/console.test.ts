@@ -105,6 +105,7 @@ describe('the console on a cluster of its own', () => {
   it('leaves the nodes running on d, and attach finds them and runs a lesson that deletes its keys', async () => {
     const first = open(['start', '1']);
     await first.until(has('1/1 up', '● n1 leads'));
+    expect(first.takeWritten()).toMatch(/starting default.*created .*opening the console/s);
     first.keys('d');
     expect(await first.exited).toBe(0);
     expect(await running(home.path)).toBe(1);

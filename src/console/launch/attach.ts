@@ -8,7 +8,7 @@ export async function runAttachCommand(invocation: CliCommandInvocation<'attach'
   const target = targetOf(invocation, args);
   if (flags.diagnose) return (await import('../../ops/manage/diagnose.ts')).runConnectionDiagnosis(invocation, target);
   // Loads the console's modules while the cluster answers: both take about the same time.
-  preloadConsole(invocation);
+  void preloadConsole(invocation);
   const driver = await io.open(target, { watch: true, isReadOnly: !flags.write });
   explainMissingScreen(invocation, 'To see the state once and return, use status instead of attach.');
   await waitForInitialClusterStatus(driver);

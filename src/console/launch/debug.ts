@@ -21,7 +21,7 @@ export async function runDebugCommand(
     throw new UsageError('debug needs a terminal, and has no JSON output', {
       next: 'raftkv-tui scenario FILE plays a saved run',
     });
-  preloadConsole(invocation);
+  void preloadConsole(invocation);
   const session = new DebugSession(await open());
   const driver = new DebugDriver(session);
   const timers = { ...SYSTEM_TIMERS, wall: () => session.timeline.run.env.now };

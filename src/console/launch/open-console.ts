@@ -46,12 +46,12 @@ function isSpoken({ io, flags }: ConsoleInvocation): boolean {
 }
 
 /** Loads the console's modules early. A failed load is reported when the console opens. */
-export function preloadConsole(invocation: CliCommandInvocation): void {
+export async function preloadConsole(invocation: CliCommandInvocation): Promise<void> {
   // Disables the compiled validators of zod: they pay off only after about a hundred values, and frequent messages are checked by
   // hand.
   z.config({ jitless: true });
   if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation))
-    void importConsoleModule().catch(() => {});
+    await importConsoleModule().catch(() => {});
 }
 
 /** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */

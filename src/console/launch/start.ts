@@ -40,6 +40,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   if (flags.traffic) assertClusterNotReadOnly(io.env, globals.cluster);
   const wanted = { ...startOptions(invocation), ...(await engineOption(invocation)) };
   const line = new StatusLine(io.err, globals.quiet);
+  if (line.isLive) line.show(`starting ${globals.cluster}`);
   const detach = flags.detach;
   const interrupt = installInterruptHandler();
   let started: StartedCluster;
@@ -66,20 +67,28 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
-  const [{ openAnyLocalCluster }, { explainMissingScreen, showClusterUntilExit, waitForInitialClusterStatus }] =
-    await importConsole();
+  // On a busy machine this takes seconds.
+  if (line.isLive) line.show(`${started.leader} leads term ${started.term}; opening the console`);
+  const driver = await prepareConsole(invocation, started).finally(() => line.end());
+  const [, { explainMissingScreen, showClusterUntilExit }] = await importConsole();
   explainMissingScreen(invocation, 'To leave the nodes running and return at once, add --detach.');
-  const opened = await openAnyLocalCluster(started.file.name, { ...homeOption(globals), ...started.hold });
-  const driver = protectWrites(opened, { env: io.env, isOpen: true });
-  await waitForInitialClusterStatus(driver);
   return showClusterUntilExit(invocation, driver, { startsTraffic: flags.traffic, warning });
+}
+
+async function prepareConsole(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<ClusterDriver> {
+  const [{ openAnyLocalCluster }, { preloadConsole, waitForInitialClusterStatus }] = await importConsole();
+  const loaded = preloadConsole(invocation);
+  const opened = await openAnyLocalCluster(started.file.name, { ...homeOption(invocation.globals), ...started.hold });
+  const driver = protectWrites(opened, { env: invocation.io.env, isOpen: true });
+  await Promise.all([waitForInitialClusterStatus(driver), loaded]);
+  return driver;
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
 const importConsole = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
 
 async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
-  if (!detach) (await importConsole())[1].preloadConsole(invocation);
+  if (!detach) await (await importConsole())[1].preloadConsole(invocation);
   else if (invocation.globals.json) await import('../../ops/cluster/open-driver.ts');
 }
 
