@@ -65,6 +65,142 @@ export class RaftCore {
     if (!this.#state.isAlone) this.#state.timer.restart(options.now);
   }
 
+  /**
+   * Processes one input of the Raft core. A peer's message is obeyed, refused or ignored, whatever it contains; only a bug in
+   * this program throws InvariantViolation.
+   */
+  step(now: Millis, input: RaftCoreInput): void {
+    this.#advanceTo(now);
+    switch (input.type) {
+      case 'tick':
+        this.#tick();
+        break;
+      case 'message':
+        this.#receive(input.message);
+        break;
+      case 'persisted':
+      case 'no-room':
+      case 'room':
+        this.#onDiskEvent(input);
+        break;
+      case 'peer-opened':
+        this.#state.hellos.onPeerOpened(input.peer);
+        break;
+      case 'peer-members':
+        this.#onPeerMembers(input.peer, input.list);
+        break;
+      case 'peer-sending':
+        this.#role.onPeerSending(input.peer);
+        break;
+      case 'peer-closed':
+        this.#state.hellos.onPeerClosed(input.peer);
+        this.#role.onPeerClosed(input.peer);
+        break;
+      case 'snapshot-taken':
+        this.#compact(input.snapshot, input.dropsAll === true ? input.snapshot.last.index : this.#role.release(input.upTo));
+        break;
+      case 'snapshot-received':
+        this.#install(input.snapshot);
+        break;
+      case 'snapshot-unreadable':
+        this.#role.onSnapshotUnreadable(input.to, input.last);
+        break;
+      case 'state-diverged':
+      case 'halted':
+        this.#withdraw(input);
+        break;
+      case 'step-aside':
+        this.#stepAside();
+        break;
+      case 'transfer-leadership':
+        if (this.#role instanceof RaftLeader) this.#role.handOver(input.to);
+        break;
+      case 'campaign':
+        if (this.#mayCampaign()) this.#campaign('pre-vote', 'asked to');
+        break;
+      default:
+        assertUnreachable(input);
+    }
+  }
+
+  /**
+   * Processes a message from a peer: first the rules for terms, which are the same in every role (Raft §5.1 and figure 2, "Rules
+   * for Servers"), then those of the role.
+   */
+  #receive(message: RaftMessage): void {
+    const state = this.#state;
+    state.verdict = 'malformed';
+    if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
+    if (message.type === 'hello') {
+      state.hellos.onHello(message);
+      state.emptyDisk.onHello(message);
+      this.#role.onHello(message);
+      state.verdict = 'accepted';
+      return;
+    }
+    state.verdict = 'empty-disk';
+    if (state.emptyDisk.isHeldBack) return;
+    if (message.type === 'vote-request') {
+      answerVoteRequest(state, message);
+      return;
+    }
+    const isGrantedPreVote = message.type === 'vote-reply' && message.preVote && message.granted;
+    // A granted pre-vote names a term that no member has adopted yet, so this node does not adopt it either.
+    if (message.term > state.term && !isGrantedPreVote) {
+      this.#follow(message.term, `${message.from} is in term ${message.term}`);
+    }
+    if (message.term < state.term) {
+      state.verdict = 'older-term';
+      if (isGrantedVote(message)) state.timer.onLateVote();
+      // An old leader must learn of the newer term. Otherwise this node, which keeps that term, would never be led again.
+      if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);
+      // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.
+      if (message.type !== 'vote-reply' || !message.preVote) return;
+    }
+    // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
+    const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
+    if (isFromLeader && this.#role instanceof RaftCandidate) this.#follow(state.term, `${message.from} leads`);
+    state.verdict = 'other-role';
+    dispatchRaftMessage(message, this.#role);
+  }
+
+  #follow(term: Term, reason: string): void {
+    const state = this.#state;
+    const changesRole = !(this.#role instanceof RaftFollower);
+    if (changesRole) {
+      this.#role.leave();
+      this.#role = new RaftFollower(state);
+    }
+    if (term > state.term) state.adoptTerm(term);
+    if (changesRole) state.emitRole('follower', reason);
+  }
+
+  #campaign(stage: ElectionStage, reason: string): void {
+    const state = this.#state;
+    state.dropUnstoredEntries();
+    // The dropped entries may have been the ones that made this node a voter, or that repaired its log.
+    if (!state.mayBeNeededAsLeader || state.lacksVote) {
+      state.timer.restart(state.now);
+      this.#follow(state.term, 'its disk has no room for the entries that it needs to lead');
+      return;
+    }
+    this.#role.leave();
+    state.suspectLeader();
+    const candidate = new RaftCandidate(state, stage);
+    this.#role = candidate;
+    candidate.start(reason);
+  }
+
+  #lead(reason: string): void {
+    const state = this.#state;
+    assert(state.votedFor === state.id, 'a leader has voted for itself', () => [state.term, state.votedFor]);
+    const leader = new RaftLeader(state);
+    this.#role.leave();
+    this.#role = leader;
+    leader.start();
+    state.emitRole('leader', reason);
+  }
+
   /** Time at which the Raft core needs its next tick; Infinity for never. Ticks may come later or more often. */
   get deadline(): Millis {
     const { emptyDisk, hellos } = this.#state;
@@ -132,64 +268,6 @@ export class RaftCore {
   /** Whether this node is a leader with a reachable follower that is far behind. */
   get hasStragglers(): boolean {
     return this.#role.hasStragglers;
-  }
-
-  /**
-   * Processes one input of the Raft core. A peer's message is obeyed, refused or ignored, whatever it contains; only a bug in
-   * this program throws InvariantViolation.
-   */
-  step(now: Millis, input: RaftCoreInput): void {
-    this.#advanceTo(now);
-    switch (input.type) {
-      case 'tick':
-        this.#tick();
-        break;
-      case 'message':
-        this.#receive(input.message);
-        break;
-      case 'persisted':
-      case 'no-room':
-      case 'room':
-        this.#onDiskEvent(input);
-        break;
-      case 'peer-opened':
-        this.#state.hellos.onPeerOpened(input.peer);
-        break;
-      case 'peer-members':
-        this.#onPeerMembers(input.peer, input.list);
-        break;
-      case 'peer-sending':
-        this.#role.onPeerSending(input.peer);
-        break;
-      case 'peer-closed':
-        this.#state.hellos.onPeerClosed(input.peer);
-        this.#role.onPeerClosed(input.peer);
-        break;
-      case 'snapshot-taken':
-        this.#compact(input.snapshot, input.dropsAll === true ? input.snapshot.last.index : this.#role.release(input.upTo));
-        break;
-      case 'snapshot-received':
-        this.#install(input.snapshot);
-        break;
-      case 'snapshot-unreadable':
-        this.#role.onSnapshotUnreadable(input.to, input.last);
-        break;
-      case 'state-diverged':
-      case 'halted':
-        this.#withdraw(input);
-        break;
-      case 'step-aside':
-        this.#stepAside();
-        break;
-      case 'transfer-leadership':
-        if (this.#role instanceof RaftLeader) this.#role.handOver(input.to);
-        break;
-      case 'campaign':
-        if (this.#mayCampaign()) this.#campaign('pre-vote', 'asked to');
-        break;
-      default:
-        assertUnreachable(input);
-    }
   }
 
   #tick(): void {
@@ -361,47 +439,6 @@ export class RaftCore {
     if (now > this.#state.now) this.#state.now = now;
   }
 
-  /**
-   * Processes a message from a peer: first the rules for terms, which are the same in every role (Raft §5.1 and figure 2, "Rules
-   * for Servers"), then those of the role.
-   */
-  #receive(message: RaftMessage): void {
-    const state = this.#state;
-    state.verdict = 'malformed';
-    if (message.type === 'state-hash' || !isWellFormedRaftMessage(message, state.id)) return;
-    if (message.type === 'hello') {
-      state.hellos.onHello(message);
-      state.emptyDisk.onHello(message);
-      this.#role.onHello(message);
-      state.verdict = 'accepted';
-      return;
-    }
-    state.verdict = 'empty-disk';
-    if (state.emptyDisk.isHeldBack) return;
-    if (message.type === 'vote-request') {
-      answerVoteRequest(state, message);
-      return;
-    }
-    const isGrantedPreVote = message.type === 'vote-reply' && message.preVote && message.granted;
-    // A granted pre-vote names a term that no member has adopted yet, so this node does not adopt it either.
-    if (message.term > state.term && !isGrantedPreVote) {
-      this.#follow(message.term, `${message.from} is in term ${message.term}`);
-    }
-    if (message.term < state.term) {
-      state.verdict = 'older-term';
-      if (isGrantedVote(message)) state.timer.onLateVote();
-      // An old leader must learn of the newer term. Otherwise this node, which keeps that term, would never be led again.
-      if (message.type === 'append-request' || message.type === 'install-snapshot') state.sendTerm(message.from);
-      // A refused pre-vote names the voter's own term, which may be older than this node's. It still counts as an answer.
-      if (message.type !== 'vote-reply' || !message.preVote) return;
-    }
-    // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
-    const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
-    if (isFromLeader && this.#role instanceof RaftCandidate) this.#follow(state.term, `${message.from} leads`);
-    state.verdict = 'other-role';
-    dispatchRaftMessage(message, this.#role);
-  }
-
   /** Processes the combined effects of all inputs to the Raft core since the last Ready. */
   #settle(): void {
     if (this.#isSettled) return;
@@ -454,43 +491,6 @@ export class RaftCore {
 
   #mayCampaign(): boolean {
     return mayStandForElection(this.#state) && !(this.#role instanceof RaftLeader);
-  }
-
-  #follow(term: Term, reason: string): void {
-    const state = this.#state;
-    const changesRole = !(this.#role instanceof RaftFollower);
-    if (changesRole) {
-      this.#role.leave();
-      this.#role = new RaftFollower(state);
-    }
-    if (term > state.term) state.adoptTerm(term);
-    if (changesRole) state.emitRole('follower', reason);
-  }
-
-  #campaign(stage: ElectionStage, reason: string): void {
-    const state = this.#state;
-    state.dropUnstoredEntries();
-    // The dropped entries may have been the ones that made this node a voter, or that repaired its log.
-    if (!state.mayBeNeededAsLeader || state.lacksVote) {
-      state.timer.restart(state.now);
-      this.#follow(state.term, 'its disk has no room for the entries that it needs to lead');
-      return;
-    }
-    this.#role.leave();
-    state.suspectLeader();
-    const candidate = new RaftCandidate(state, stage);
-    this.#role = candidate;
-    candidate.start(reason);
-  }
-
-  #lead(reason: string): void {
-    const state = this.#state;
-    assert(state.votedFor === state.id, 'a leader has voted for itself', () => [state.term, state.votedFor]);
-    const leader = new RaftLeader(state);
-    this.#role.leave();
-    this.#role = leader;
-    leader.start();
-    state.emitRole('leader', reason);
   }
 }
 
