@@ -12,7 +12,6 @@ export interface EtcdMetrics {
   readonly databaseBytes: number;
   readonly databaseUsedBytes: number;
   readonly pendingProposals: number;
-  readonly slowApplies: number;
   readonly quotaBytes: number | null;
   readonly memoryBytes: number;
   /** When the process of the etcd member started, in seconds since 1970. */
@@ -54,7 +53,6 @@ export function parseEtcdMetrics(page: string): EtcdMetrics {
     databaseBytes: number('etcd_mvcc_db_total_size_in_bytes'),
     databaseUsedBytes: number('etcd_mvcc_db_total_size_in_use_in_bytes'),
     pendingProposals: number('etcd_server_proposals_pending'),
-    slowApplies: number('etcd_server_slow_apply_total'),
     quotaBytes: single.get('etcd_server_quota_backend_bytes') ?? null,
     memoryBytes: number('process_resident_memory_bytes'),
     startedAt: number('process_start_time_seconds'),

@@ -1,12 +1,11 @@
 /** The fault plan: the rules that nodes receive. plan-schema.ts describes their fields, and is not loaded for this file. */
 import type { Inferred } from '../../base/field-schemas.ts';
 import type { NodeFaultEffect } from './node-faults.ts';
-import type { activeFaultRulesSchema, clientFaultSchema, diskFaultSchema, linkFaultSchema } from './plan-schema.ts';
+import type { activeFaultRulesSchema, clientFaultSchema, linkFaultSchema } from './plan-schema.ts';
 
 export type ActiveFaultRules = Inferred<typeof activeFaultRulesSchema>;
 export type LinkFault = Inferred<typeof linkFaultSchema>;
 export type ClientFault = Inferred<typeof clientFaultSchema>;
-export type DiskFault = Inferred<typeof diskFaultSchema>;
 
 export type ClientDirection = Extract<ClientFault, { effect: 'cut' }>['direction'];
 type WithoutScope<Rule> = Rule extends unknown ? Omit<Rule, 'id' | 'client' | 'nodes' | 'until'> : never;

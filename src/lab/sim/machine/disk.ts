@@ -95,10 +95,6 @@ export class SimDisk {
     return this.#memory;
   }
 
-  get isHealthy(): boolean {
-    return this.#full === null && this.#failing === null && !this.#hung;
-  }
-
   /** Whether the process may have been unable to replace this file of the data folder: it has met an error, or is still writing. */
   mayNotHaveStored(name: string): boolean {
     return this.failed || [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR);
