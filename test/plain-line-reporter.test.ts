@@ -31,3 +31,19 @@ it('names the tests and suites that lack a program, and no other skipped test', 
     '1 passed, 0 failed',
   ]);
 });
+
+it('names the tests that lack root or its rights, and advises no installation for them', () => {
+  const source = `
+    import { needsRoot } from '${import.meta.dirname}/support/programs.ts';
+    process.getuid = () => 1000;
+    it('changes an owner', needsRoot(), () => {});
+    it('is allowed to this user', needsRoot([], true), () => {});
+    process.getuid = () => 0;
+    it('runs as root', needsRoot(), () => {});
+    describe('hosts', needsRoot([], false), () => { it('start', () => {}); });`;
+  expect(runVitest({ a: source })).toEqual([
+    'SKIPPED without root: a.test.js > changes an owner',
+    'SKIPPED without the right to create namespaces: a.test.js > hosts',
+    '2 passed, 0 failed',
+  ]);
+});

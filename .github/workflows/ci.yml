@@ -15,7 +15,7 @@ concurrency:
 jobs:
   linux:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
         with:
@@ -27,6 +27,11 @@ jobs:
           node-version: 24
           cache: npm
       - run: .ci/run
+      # The runner is not root, so .ci/run has skipped these tests. They use the bundles and the executable that it has built.
+      - name: Run the tests that need root
+        run: |
+          grep -rlE 'needs(Root|Sandbox)\(' test --include='*.test.ts' |
+            xargs sudo env "PATH=$PWD/node_modules/.bin:$PATH" FULL_SEARCHES=1 TEST_BUNDLES=1 TEST_EXECUTABLE=1 vitest run
 
   macos:
     runs-on: macos-latest

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { openCodeCache } from '../../src/cli/code-cache.ts';
+import { needsRoot } from '../support/programs.ts';
 
 let home = '';
 const open = (): string | null => openCodeCache(home, ['cache', 'code']);
@@ -30,7 +31,7 @@ it('does not follow a link into a folder that others can write', () => {
   expect(open()).toBeNull();
 });
 
-it.runIf(process.getuid?.() === 0)("creates nothing in another user's home, which sudo may leave in HOME", () => {
+it("creates nothing in another user's home, which sudo may leave in HOME", needsRoot(), () => {
   chownSync(home, 54_321, 54_321);
   expect([open(), existsSync(join(home, 'cache'))]).toEqual([null, false]);
 });

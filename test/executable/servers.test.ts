@@ -9,8 +9,7 @@ import { freshHome } from '../process/in-home.ts';
 import { DESK } from '../process/network.ts';
 import { buildPreviousRelease, canBuildRelease, PREVIOUS_RELEASE, writeTarball } from '../process/released-program.ts';
 import { openShell } from '../process/run-examples.ts';
-import { CAN_SANDBOX } from '../process/sandbox.ts';
-import { needs } from '../support/programs.ts';
+import { needsSandbox } from '../process/sandbox.ts';
 import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 import { EXECUTABLE } from './built-file.ts';
 
@@ -34,7 +33,7 @@ async function openDesk(names: readonly string[], tarball?: string) {
     expect(await shell.run(line), line).toEqual({ exitCode, printed: expect.stringMatching(text) });
 }
 
-describe.runIf(CAN_SANDBOX)('a service', needs('unshare', 'bwrap', 'ip'), () => {
+describe('a service', needsSandbox(), () => {
   it('starts with restored data on a host without Node, and is updated there', async () => {
     const expectLine = await openDesk(['host1']);
     await expectLine(`sudo install raftkv-tui ${FILE} && echo '${HIDE_NODE}' | ssh host1 sudo sh`);

@@ -12,7 +12,7 @@ import { asRevision, asWallClockTime } from '../../src/base/brand.ts';
 import { createTestHome } from '../../src/cli/testing/test-home.ts';
 import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { BackupEncoder } from '../../src/store/storage/snapshots/backup-format.ts';
-import { needs } from '../support/programs.ts';
+import { needsRoot } from '../support/programs.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { runCommand } from './run-command.ts';
 
@@ -30,7 +30,7 @@ function temporaryFolder(): string {
 const AS_STRANGER = ['--map-user=54321', '--map-group=54321'];
 const canBeStranger = spawnSync('unshare', [...AS_STRANGER, 'true']).status === 0;
 
-it.runIf(canBeStranger).each(['--version', 'config'])('runs %s without a home folder', needs('unshare'), async (command) => {
+it.each(['--version', 'config'])('runs %s without a home folder', needsRoot(['unshare'], canBeStranger), async (command) => {
   const { HOME: _, XDG_CACHE_HOME: _cache, XDG_CONFIG_HOME: _config, ...env } = process.env;
   const { stdout, stderr } = await run('unshare', [...AS_STRANGER, process.execPath, PROGRAM, command], { env });
   expect({ hasOutput: stdout !== '', stderr }).toEqual({ hasOutput: true, stderr: '' });
@@ -39,7 +39,7 @@ it.runIf(canBeStranger).each(['--version', 'config'])('runs %s without a home fo
 const AS_FIRST_PROCESS = ['--map-root-user', '--pid', '--kill-child'];
 const canBeFirst = spawnSync('unshare', [...AS_FIRST_PROCESS, 'true']).status === 0;
 
-it.runIf(canBeFirst)('ends a restore at Ctrl-C as the first process of a container', needs('unshare'), async () => {
+it('ends a restore at Ctrl-C as the first process of a container', needsRoot(['unshare'], canBeFirst), async () => {
   const home = temporaryFolder();
   const words = [...AS_FIRST_PROCESS, process.execPath, PROGRAM, 'restore', '-', '--home', home];
   const parent = spawn('unshare', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });

@@ -1,7 +1,7 @@
 /** The product is told nothing: for each trouble, `doctor` and the console must name it, and the printed remedy must fix it. */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { needs } from '../support/programs.ts';
+import { needsRoot } from '../support/programs.ts';
 import { searchCases } from '../support/search-size.ts';
 import { IDS, IS_PRIVILEGED, Site } from './blind-site.ts';
 import {
@@ -85,31 +85,31 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
   afterAll(() => site.close());
 
   for (const trouble of troubles) {
-    it.skipIf(trouble.needsRoot && !IS_PRIVILEGED)(
-      trouble.name,
-      { ...(trouble.needsRoot && needs('unshare', 'nft', 'ip')), concurrent: false, timeout: 240_000 },
-      async () => {
-        const first = await untilDiagnosed(site, trouble, await trouble.cause(site, roles));
-        const screen = site.attach();
-        try {
-          if (trouble.isOnlyInDoctor) {
-            await screen.until((text) => text.includes('leads'), PATIENCE.timeout);
-            screen.keys(':doctor\r');
-          }
-          await screen.until((text) => new RegExp(trouble.says, 'i').test(asProse(text)), PATIENCE.timeout);
-          if (!trouble.isOnlyInDoctor) expect(screen.text).not.toContain('All nodes follow');
-        } finally {
-          await screen.close();
+    it(trouble.name, {
+      ...(trouble.needsRoot && needsRoot(['unshare', 'nft', 'ip'], IS_PRIVILEGED)),
+      concurrent: false,
+      timeout: 240_000,
+    }, async () => {
+      const first = await untilDiagnosed(site, trouble, await trouble.cause(site, roles));
+      const screen = site.attach();
+      try {
+        if (trouble.isOnlyInDoctor) {
+          await screen.until((text) => text.includes('leads'), PATIENCE.timeout);
+          screen.keys(':doctor\r');
         }
-        await followRemedy(site, first.steps);
-        roles = await untilHealthy(site);
-        if (trouble.isOnlyInDoctor)
-          await vi.waitFor(
-            async () => expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
-            PATIENCE,
-          );
-        await site.must(`raftkv-tui put works yes ${site.flags}`);
-      },
-    );
+        await screen.until((text) => new RegExp(trouble.says, 'i').test(asProse(text)), PATIENCE.timeout);
+        if (!trouble.isOnlyInDoctor) expect(screen.text).not.toContain('All nodes follow');
+      } finally {
+        await screen.close();
+      }
+      await followRemedy(site, first.steps);
+      roles = await untilHealthy(site);
+      if (trouble.isOnlyInDoctor)
+        await vi.waitFor(
+          async () => expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
+          PATIENCE,
+        );
+      await site.must(`raftkv-tui put works yes ${site.flags}`);
+    });
   }
 });

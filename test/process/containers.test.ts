@@ -7,18 +7,17 @@ import { expect, it, vi } from 'vitest';
 import { splitAtShellBlocks } from '../docs/examples.ts';
 import { readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
-import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { type Container, Containers, ENTRYPOINT, rk, sh, untilSuccess } from './containers.ts';
 import { DESK } from './network.ts';
 import { containerOfPod, mountSecret, POD_NAMES, probe } from './pods.ts';
-import { CAN_SANDBOX } from './sandbox.ts';
+import { needsSandbox } from './sandbox.ts';
 
 const OPERATOR = '1500:1500';
 const YAML_TO_JSON = `/usr/bin/python3 -c 'import json, sys, yaml; print(json.dumps(list(yaml.safe_load_all(sys.stdin))))'`;
 
-const CAN_RUN = RUNS_FULL_SEARCHES && CAN_SANDBOX;
-const PROGRAMS = ['unshare', 'bwrap', 'ip', 'openssl', 'python3-yaml'];
+const PROGRAMS = ['openssl', 'python3-yaml'];
+const NEEDS_COMPOSE = needsSandbox(...PROGRAMS, 'docker-compose');
 
 const mountsOf = (site: Containers, volumes: readonly string[]): readonly string[] =>
   volumes.map((mount) => mount.replace(/^[^/:]+/, (name) => site.imageVolume(name)).replace(/,z$/, ''));
@@ -60,7 +59,7 @@ async function expectRecovery(site: Containers, nodes: readonly Container[], pro
 needsBuild();
 vi.setConfig({ testTimeout: 240_000 });
 
-it.runIf(CAN_RUN).concurrent('runs the Compose file', needs(...PROGRAMS, 'docker-compose'), async ({ onTestFinished }) => {
+it.runIf(RUNS_FULL_SEARCHES).concurrent('runs the Compose file', NEEDS_COMPOSE, async ({ onTestFinished }) => {
   const ids = ['n1', 'n2', 'n3'];
   const site = new Containers(ids);
   onTestFinished(() => site.close());
@@ -119,7 +118,7 @@ it.runIf(CAN_RUN).concurrent('runs the Compose file', needs(...PROGRAMS, 'docker
   expect(await desk('put user:44 cy')).toBe('OK\n');
 });
 
-it.runIf(CAN_RUN).concurrent('runs a rootless Compose file', needs(...PROGRAMS, 'docker-compose'), async ({ onTestFinished }) => {
+it.runIf(RUNS_FULL_SEARCHES).concurrent('runs a rootless Compose file', NEEDS_COMPOSE, async ({ onTestFinished }) => {
   const site = new Containers(['n1']);
   onTestFinished(() => site.close());
   await site.run({ ...site.desk, command: rk('init --for compose --rootless --nodes 1 --out dev') });
@@ -136,9 +135,9 @@ it.runIf(CAN_RUN).concurrent('runs a rootless Compose file', needs(...PROGRAMS, 
 /** Without a network, since some builds of kubectl first ask the user's own cluster for its version. */
 const KUBECTL = 'unshare --net kubectl';
 const hasKustomize =
-  CAN_RUN && spawnSync('sh', ['-c', `${KUBECTL} version --client | grep "Kustomize Version: v[5-9]"`]).status === 0;
+  RUNS_FULL_SEARCHES && spawnSync('sh', ['-c', `${KUBECTL} version --client | grep "Kustomize Version: v[5-9]"`]).status === 0;
 
-it.runIf(hasKustomize).concurrent('runs the StatefulSet', needs(...PROGRAMS, 'kubectl'), async ({ onTestFinished }) => {
+it.runIf(hasKustomize).concurrent('runs the StatefulSet', needsSandbox(...PROGRAMS, 'kubectl'), async ({ onTestFinished }) => {
   const site = new Containers(POD_NAMES);
   onTestFinished(() => site.close());
   const { desk } = site;

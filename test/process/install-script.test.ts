@@ -2,14 +2,13 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
-import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { Hosts } from './hosts.ts';
 import { freshHome } from './in-home.ts';
 import { DESK } from './network.ts';
 import { writeTarball } from './released-program.ts';
 import { openShell } from './run-examples.ts';
-import { CAN_SANDBOX } from './sandbox.ts';
+import { needsSandbox } from './sandbox.ts';
 
 const DATA = '/var/lib/raftkv/data';
 /** Mounts a volume when the service starts, as a mount unit does. */
@@ -18,9 +17,9 @@ const LATE_MOUNT = `#!/bin/sh\n[ $1 != enable ] || { mount -t tmpfs volume ${DAT
 const scratch = freshHome();
 needsBuild();
 
-it.runIf(RUNS_FULL_SEARCHES && CAN_SANDBOX)(
+it.runIf(RUNS_FULL_SEARCHES)(
   'starts a node with its restored data, or says why not',
-  { ...needs('unshare', 'bwrap', 'ip'), timeout: 240_000 },
+  { ...needsSandbox(), timeout: 240_000 },
   async () => {
     const hosts = new Hosts(['host1']);
     onTestFinished(() => hosts.close());

@@ -3,20 +3,19 @@
 import { it, onTestFinished } from 'vitest';
 import { OPERATOR_PAGES, ROOT } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
-import { needs } from '../support/programs.ts';
 import { Hosts } from './hosts.ts';
 import { freshHome } from './in-home.ts';
 import { DESK } from './network.ts';
 import { buildPreviousRelease, canBuildRelease, PREVIOUS_RELEASE, writeTarball } from './released-program.ts';
 import { followPages } from './run-examples.ts';
-import { CAN_SANDBOX } from './sandbox.ts';
+import { needsSandbox } from './sandbox.ts';
 
 const scratch = freshHome();
 needsBuild();
 
-it.runIf(CAN_SANDBOX && canBuildRelease(PREVIOUS_RELEASE))(
+it.runIf(canBuildRelease(PREVIOUS_RELEASE))(
   'deploys, secures, upgrades, downgrades, repairs and restores a cluster as the manual says',
-  { ...needs('unshare', 'bwrap', 'ip', 'curl', 'openssl'), timeout: 900_000 },
+  { ...needsSandbox('curl', 'openssl'), timeout: 900_000 },
   async () => {
     const hosts = new Hosts(['host1', 'host2', 'host3', 'host4']);
     onTestFinished(() => hosts.close());

@@ -2,15 +2,20 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { needsRoot, type Requirements } from '../support/programs.ts';
 
 export const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin';
 /** Where `npm install --global` puts the package. */
 export const PACKAGE_DIR = '/usr/local/lib/node_modules/raftkv-tui';
 
 /** Whether this process may create sandboxes and network namespaces, and become other users. */
-export const CAN_SANDBOX =
+const CAN_SANDBOX =
   process.getuid?.() === 0 &&
   spawnSync('unshare', ['--net', 'bwrap', '--ro-bind', '/', '/', '--unshare-pid', '--proc', '/proc', 'ip', 'link']).status === 0;
+
+/** Options that skip a test or a suite if it cannot have sandboxes, or lacks one of these further programs. */
+export const needsSandbox = (...programs: readonly string[]): Requirements =>
+  needsRoot(['unshare', 'bwrap', 'ip', ...programs], CAN_SANDBOX);
 
 /**
  * Creates the root folder of a system in `dir`, and returns the command that runs a program in it. More mounts may be added.

@@ -1,8 +1,8 @@
-import type { Reporter, TestModule, TestSuite } from 'vitest/node';
+import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
 
 /**
- * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or suite that lacks a program,
- * `FAILED …` for each failure, then `N passed, N failed`. A note, if one is given, comes before them.
+ * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or suite that lacks a program or
+ * root, `FAILED …` for each failure, then `N passed, N failed`. A note, if one is given, comes before them.
  */
 export default class PlainLineReporter implements Reporter {
   readonly #note: string;
@@ -25,17 +25,28 @@ export default class PlainLineReporter implements Reporter {
         if (state === 'failed') failures.push(`${file} > ${test.fullName}: ${errors[0]?.message}`);
       }
     }
-    const skipped = modules.flatMap(describeSkipped);
-    if (skipped.length > 0) skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
+    const unmet = modules.flatMap(findUnmet);
+    const skipped = unmet.map(describeSkipped);
+    if (unmet.some((each) => each.meta().missingPrograms !== undefined))
+      skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
     process.stdout.write(`\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`);
   }
 }
 
-function describeSkipped(parent: TestModule | TestSuite): string[] {
+/** The outermost tests and suites whose requirements are not met. */
+function findUnmet(parent: TestModule | TestSuite): (TestCase | TestSuite)[] {
   return parent.children.array().flatMap((child) => {
-    const { missingPrograms } = child.meta();
-    if (missingPrograms === undefined) return child.type === 'suite' ? describeSkipped(child) : [];
-    return `SKIPPED without ${missingPrograms.join(', ')}: ${child.module.relativeModuleId} > ${child.fullName}\n`;
+    if (listMissing(child).length > 0) return [child];
+    return child.type === 'suite' ? findUnmet(child) : [];
   });
+}
+
+function listMissing(test: TestCase | TestSuite): readonly string[] {
+  const { missingPrograms = [], missingRight } = test.meta();
+  return missingRight === undefined ? missingPrograms : [missingRight, ...missingPrograms];
+}
+
+function describeSkipped(test: TestCase | TestSuite): string {
+  return `SKIPPED without ${listMissing(test).join(', ')}: ${test.module.relativeModuleId} > ${test.fullName}\n`;
 }

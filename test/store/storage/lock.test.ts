@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LOCK_KIND } from '../../../src/base/platform.ts';
 import { acquireDirectoryLock, assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
-import { needs } from '../../support/programs.ts';
+import { needs, needsRoot } from '../../support/programs.ts';
 
 const LOCK_FILE = resolve(import.meta.dirname, '../../../src/store/storage/lock.ts');
 /** Without the cache, stripping the types takes most of a child's time. */
@@ -56,6 +56,7 @@ async function holder(path: string, before?: readonly string[]): Promise<ChildPr
 /** As containers are made: a network and processes of their own. */
 const CONTAINER = ['unshare', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const hasContainers = spawnSync(CONTAINER[0] ?? '', [...CONTAINER.slice(1), 'true']).status === 0;
+const NEEDS_CONTAINERS = needsRoot(['unshare'], hasContainers);
 
 async function end(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
@@ -178,24 +179,20 @@ describe.runIf(process.platform === 'linux')('the lock of a directory on Linux',
     await (await acquireDirectoryLock(dir, 'node')).release();
   });
 
-  it.runIf(hasContainers)(
-    'holds for containers that share the folder and nothing else',
-    async () => {
-      const inside = await holder(dir, CONTAINER);
-      const refusal = await acquireDirectoryLock(dir, 'node').catch((error: unknown) => error);
-      // Its process id belongs to another process here.
-      expect(refusal).toMatchObject({ name: 'DirectoryLockHeldError', pid: null });
-      expect(String(refusal)).toContain('of another container');
-      expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* of another container/);
-      await end(inside);
-      const outside = await holder(dir);
-      outside.kill('SIGSTOP');
-      expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* does not answer/);
-    },
-    30_000,
-  );
+  it('holds for containers that share the folder and nothing else', { ...NEEDS_CONTAINERS, timeout: 30_000 }, async () => {
+    const inside = await holder(dir, CONTAINER);
+    const refusal = await acquireDirectoryLock(dir, 'node').catch((error: unknown) => error);
+    // Its process id belongs to another process here.
+    expect(refusal).toMatchObject({ name: 'DirectoryLockHeldError', pid: null });
+    expect(String(refusal)).toContain('of another container');
+    expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* of another container/);
+    await end(inside);
+    const outside = await holder(dir);
+    outside.kill('SIGSTOP');
+    expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* does not answer/);
+  });
 
-  it.runIf(hasContainers)('says when the file system cannot hold a socket, and then holds for one network', async () => {
+  it('says when the file system cannot hold a socket, and then holds for one network', NEEDS_CONTAINERS, async () => {
     const script = 'mount -t tmpfs -o ro tmpfs "$0" && exec "$@"';
     const { said } = launch(dir, ['unshare', '--mount', 'sh', '-c', script, dir]);
     expect(await said).toBe('held false\n');

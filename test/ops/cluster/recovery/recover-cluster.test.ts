@@ -9,6 +9,7 @@ import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stoppe
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
 import { createRealHost } from '../../../../src/store/node/process/real-host.ts';
+import { needsRoot } from '../../../support/programs.ts';
 import { writeNode } from './written-node.ts';
 
 let root = '';
@@ -37,7 +38,7 @@ it('keeps links, and the data folder itself, which may be a mount point', async 
   expect((await readStoppedNodeData(result?.kept[0] ?? '')).last).toEqual({ index: 3, term: 2 });
 });
 
-it.runIf(process.getuid?.() === 0)('as root leaves every file to the user of the node', async () => {
+it('as root leaves every file to the user of the node', needsRoot(), async () => {
   const all = (): string[] => fs.readdirSync(at(), { recursive: true, encoding: 'utf8' });
   for (const name of all()) fs.chownSync(at(name), 4321, 4321);
   await recover();

@@ -33,6 +33,7 @@ import { checkNextStart } from '../../../../src/store/node/check/start-check.ts'
 import { type LoadedNodeConfig, loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import type { RunningNode } from '../../../../src/store/node/start-node.ts';
 import { startEmbeddedNode } from '../../../support/node-group.ts';
+import { needsRoot } from '../../../support/programs.ts';
 
 let root = '';
 let ports: readonly number[] = [];
@@ -136,7 +137,7 @@ it.each<readonly [string, () => Promise<CertificateWithKey>, RegExp]>([
   expect(await check(await start('n1'))).toMatch(new RegExp(`^error: .*${text.source}`));
 });
 
-it.runIf(process.getuid?.() === 0)("judges the data folder for the node's user when the superuser asks", async () => {
+it("judges the data folder for the node's user when the superuser asks", needsRoot(), async () => {
   chownSync(at('n1/peer.token'), 4_321, 4_321);
   expect(await check()).toMatch(/^error: user 4321.*belongs to user 0/);
 });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadNodeConfig, NodeConfigError } from '../../../../src/store/node/config/load-config.ts';
+import { needsRoot } from '../../../support/programs.ts';
 
 let folder = '';
 const tokenOf = (role: string): string => role.padEnd(40, '-');
@@ -73,7 +74,7 @@ describe('loadConfig', () => {
     await expect(loadNodeConfig(write(config))).rejects.toThrow('chmod 600');
   });
 
-  it.runIf(process.getuid?.() === 0)("refuses another user's secret for a node, but not for a command", async () => {
+  it("refuses another user's secret for a node, but not for a command", needsRoot(), async () => {
     chownSync(join(folder, 'admin.token'), 54_321, 54_321);
     await expect(loadNodeConfig(write(config))).rejects.toThrow('belongs to another user');
     expect((await loadNodeConfig(write(config), { anyOwner: true })).tokens.admin).toBe(tokenOf('admin'));
