@@ -6,10 +6,14 @@ interface Comparison {
   readonly kind: 'rate' | 'memory';
   /** Of this store to etcd, followed by the bounds of its noise. */
   readonly ratios: readonly number[];
+  /** This store's own figure, as the results write it. */
+  readonly own?: { readonly unit: 'perSecond' | 'ms'; readonly figure: string };
 }
 type Headline = readonly [english: string, chinese: string, comparison: Comparison];
 
 const numbersIn = (cell: string): number[] => (cell.replaceAll(',', '').match(/[\d.]+/g) ?? []).map(Number);
+
+const firstFigureIn = (cell: string): string => /^[\d.,]*/.exec(cell)?.[0] ?? '';
 
 /** Reads the first table of a section. The row and the column are named by their beginnings. */
 function cellOf(results: string, section: string, row: string, column: string): string {
@@ -29,35 +33,54 @@ function headlinesOf(results: string): readonly Headline[] {
     kind,
     ratios: numbersIn(cellOf(results, section, row, 'ratio to etcd')),
   });
+  const putsPerSecond = firstFigureIn(cellOf(results, 'throughput', '3 | put | 64 / 64 |', 'ops/s'));
   return [
     ['puts, 1 client', '写入，1 个客户端', rate('throughput', 'put', 1)],
-    ['puts, 64 clients', '写入，64 个客户端', rate('throughput', 'put', 64)],
+    [
+      'puts, 64 clients',
+      '写入，64 个客户端',
+      { ...rate('throughput', 'put', 64), own: { unit: 'perSecond', figure: putsPerSecond } },
+    ],
     ['puts, 256 clients', '写入，256 个客户端', rate('throughput', 'put', 256)],
     ["puts, 64 clients of etcd's API", '写入，64 个 etcd API 客户端', rate('etcd-api', 'put', 64)],
     ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
     ['imports', '导入', goal('import', 'import of')],
     ['memory of a lightly loaded leader', '轻负载下领导者的内存', goal('memory', 'the leader', 'memory')],
-    ['failover after SIGKILL of the leader', 'SIGKILL 领导者后的故障切换', failoverOf(results)],
+    ['failover after SIGKILL of the leader', 'SIGKILL 领导者后的故障切换', failoverOf(results, 'SIGKILL')],
+    ['failover from a silent leader (SIGSTOP)', '领导者无响应（SIGSTOP）后的故障切换', failoverOf(results, 'SIGSTOP')],
   ];
 }
 
 /** These trials are not paired, so the ratio is that of the medians, and the noise comes from the ranges. */
-function failoverOf(results: string): Comparison {
-  const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', 'SIGKILL', store));
+function failoverOf(results: string, signal: 'SIGKILL' | 'SIGSTOP'): Comparison {
+  const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', signal, store));
   const [[own = 0, ownLeast = own, ownMost = own] = [], [etcd = 0, least = etcd, most = etcd] = []] = cells.map(numbersIn);
-  return { kind: 'rate', ratios: [etcd / own, least / ownMost, most / ownLeast] };
+  return {
+    kind: 'rate',
+    ratios: [etcd / own, least / ownMost, most / ownLeast],
+    own: { unit: 'ms', figure: firstFigureIn(cells[0] ?? '') },
+  };
 }
 
 const WORDS = {
-  en: { equal: 'about the same', rate: '# times as fast', memory: '# times as much' },
-  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍' },
+  en: {
+    equal: 'about the same',
+    rate: '# times as fast',
+    memory: '# times as much',
+    perSecond: ' (# per second)',
+    ms: ' (# ms)',
+  },
+  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍', perSecond: '（每秒 # 次）', ms: '（# 毫秒）' },
 };
 
-function verdictOf([name, , { kind, ratios }]: Headline, language: 'en' | 'zh'): string {
+function verdictOf([name, , { kind, own, ratios }]: Headline, language: 'en' | 'zh'): string {
   const [ratio = 0, least = 0, most = Number.NaN] = ratios;
   if (!Number.isFinite(most)) throw new Error(`bench/results.md has no ratio with an interval for "${name}".`);
   const rounded = Number(ratio.toPrecision(2));
-  return (least <= 1 && most >= 1) || rounded === 1 ? WORDS[language].equal : WORDS[language][kind].replace('#', `${rounded}`);
+  const words = WORDS[language];
+  const isEqual = (least <= 1 && most >= 1) || rounded === 1;
+  const verdict = isEqual ? words.equal : words[kind].replace('#', `${rounded}`);
+  return own === undefined ? verdict : verdict + words[own.unit].replace('#', own.figure);
 }
 
 export function headlineTable(results: string, language: 'en' | 'zh'): string {

@@ -36,9 +36,15 @@ it('shows memory as an amount', () => {
   );
 });
 
-it('shows a shorter outage as a faster failover', () => {
-  const section = '| what | this store | etcd |\n| SIGKILL | 100 ms (90 to 110) | 1,200 ms (1,100 to 1,300) |';
-  expect(headlineTable(replaceSection(read('bench/results.md'), 'outages', section), 'en')).toContain('| 12 times as fast |');
+it('shows a shorter outage as a faster failover, with its time', () => {
+  const section = [
+    '| what | this store | etcd |',
+    '| SIGKILL | 100 ms (90 to 110) | 1,200 ms (1,100 to 1,300) |',
+    '| SIGSTOP | 1,000 ms (900 to 1,100) | 2,000 ms (1,900 to 2,100) |',
+  ].join('\n');
+  const shown = headlineTable(replaceSection(read('bench/results.md'), 'outages', section), 'en');
+  expect(shown).toContain('SIGKILL of the leader | 12 times as fast (100 ms) |');
+  expect(shown).toContain('(SIGSTOP) | 2 times as fast (1,000 ms) |');
 });
 
 it('refuses a ratio without an interval', () => {
