@@ -26,7 +26,8 @@ function isBroken(page: string, link: string): boolean {
   const [path = '', anchor] = link.split('#');
   const target = path === '' ? page : join(dirname(page), path);
   if (!existsSync(join(ROOT, target))) return true;
-  if (anchor === undefined) return false;
+  // A section that has moved leaves its anchor behind, for the links of earlier releases.
+  if (anchor === undefined || prose(target).includes(`<a id="${anchor}">`)) return false;
   const headings = Map.groupBy(found(prose(target), /^#+ (.*)$/gm), anchorOf);
   return ![...headings].some(([name, same]) => same.some((_, place) => anchor === (place === 0 ? name : `${name}-${place}`)));
 }

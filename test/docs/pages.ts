@@ -15,6 +15,7 @@ export const OPERATOR_PAGES: readonly string[] = [
   'upgrades',
   'members',
   'backup',
+  'recovery',
 ].map((name) => `docs/operate/${name}.md`);
 
 export const readPage = (path: string): string => readFileSync(join(ROOT, path), 'utf8');

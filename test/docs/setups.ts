@@ -65,7 +65,7 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
       ],
     },
   ],
-  'docs/operate/backup.md': [
+  'docs/operate/recovery.md': [
     { before: 'raftkv-tui recover --live', lines: loseDisks('host3 host4') },
     { before: 'raftkv-tui restore monday.backup --live --yes --cluster', lines: loseDisks('host1 host3 host4') },
     // A machine that has another node refuses the folder.
