@@ -159,7 +159,7 @@ describe('the skip list', () => {
     expect(list.height).toBeGreaterThan(4);
   });
 
-  it('draws one height in four higher, the same for the same seed', () => {
+  it('raises one tower in four to the next level, and the same ones for the same seed', () => {
     const heights = (): number[] => {
       const list = new SkipList<Payload>(createSeededRandom(5));
       for (let number = 0; number < 4_096; number += 1) list.set(`k${number}`, { number });

@@ -206,6 +206,7 @@ describe('terms (Raft §5.1)', () => {
     expect(one.status).toMatchObject({ lastIndex: 0, leader: null });
     // The refusal carries the newer term: its sender would otherwise never learn of it.
     expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ term: 5, matched: null }]);
+    expect(one.askVote('n3', 4, [0, 0])).toMatchObject({ granted: false, refusal: 'older-term', term: 5 });
   });
 
   it('acknowledgements of an older term count for nothing', () => {
@@ -265,7 +266,7 @@ describe('leader election (Raft §5.2)', () => {
     [5, [false, false, false], 'follower'],
     [4, [true], 'candidate'],
     [4, [false, false], 'follower'],
-  ] as const)('of %i nodes, votes %j: %s', (size, votes: readonly boolean[], role) => {
+  ] as const)('a candidate needs a majority: of %i nodes, the votes %j make it a %s', (size, votes: readonly boolean[], role) => {
     const one = new One(size).step({ type: 'campaign' });
     for (let voter = 2; voter <= size; voter += 1) one.vote(`n${voter}`, 1, true, true);
     votes.forEach((granted, place) => void one.vote(`n${place + 2}`, 1, granted));
@@ -289,7 +290,7 @@ describe('leader election (Raft §5.2)', () => {
     expect(one.status).toMatchObject({ role: 'candidate', term: 5 });
   });
 
-  it('first come, first served: one vote a term, again to the same candidate', () => {
+  it('a voter grants one vote per term, and repeats it to the same candidate', () => {
     const one = new One(3);
     expect(one.askVote('n2', 1, [0, 0])).toMatchObject({ granted: true, term: 1 });
     expect(one.askVote('n3', 1, [0, 0])).toMatchObject({ granted: false, refusal: 'already-voted' });
@@ -309,6 +310,12 @@ describe('leader election (Raft §5.2)', () => {
   it('a candidate that hears a leader of its own term follows', () => {
     const one = new One(3).step({ type: 'campaign' }).vote('n2', 1, true, true).append('n3', 1, [0, 0]);
     expect(one.status).toMatchObject({ role: 'follower', term: 1, leader: 'n3' });
+  });
+
+  it('a candidate starts again after its timeout', () => {
+    const one = new One(3).step({ type: 'campaign' }).vote('n2', 1, true, true).wait(1_000);
+    expect(one.status).toMatchObject({ role: 'pre-candidate', term: 1 });
+    expect(one.vote('n2', 2, true, true).status).toMatchObject({ role: 'candidate', term: 2 });
   });
 
   it('a leader sends heartbeats to all', () => {
@@ -340,7 +347,7 @@ describe('who may win (Raft §5.4.1; dissertation §4.2.3, §9.6)', () => {
     [[9, 1], false],
     [[1, 3], true],
     [[3, 2], true],
-  ] as const)('a voter whose log ends at 2@2, a candidate whose ends at %j', (last, granted) => {
+  ] as const)('a voter whose log ends at 2@2 compares a candidate whose log ends at %j', (last, granted) => {
     const one = new One(3, { log: logOf(1, 2) });
     expect(one.askVote('n2', 4, [last[0], last[1]])?.granted).toBe(granted);
   });
@@ -437,23 +444,26 @@ describe('log replication (Raft §5.3)', () => {
     ['everything', [0, 0], [3, 3, 3], 3],
     ['known already', [0, 0], [1, 2], 2],
     ['known and new', [1, 1], [2, 3], 3],
-  ] as const)('a follower whose log is 1 2 takes over: %s', (_name, previous, terms: readonly number[], last) => {
-    const one = new One(3, { log: logOf(1, 2) });
-    one.append(
-      'n2',
-      3,
-      [previous[0], previous[1]],
-      terms.map((at, place) => entry(previous[0] + place + 1, at)),
-    );
-    expect(one.status.lastIndex).toBe(last);
-    expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: previous[0] + terms.length }]);
-  });
+  ] as const)(
+    'a follower whose log is 1 2 stores the leader’s entries: %s',
+    (_name, previous, terms: readonly number[], last) => {
+      const one = new One(3, { log: logOf(1, 2) });
+      one.append(
+        'n2',
+        3,
+        [previous[0], previous[1]],
+        terms.map((at, place) => entry(previous[0] + place + 1, at)),
+      );
+      expect(one.status.lastIndex).toBe(last);
+      expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: previous[0] + terms.length }]);
+    },
+  );
 
   it.each([
     ['too short', [5, 2], [2, 2]],
     ['another term there', [2, 3], [2, 2]],
     ['a newer term there', [2, 1], [1, 1]],
-  ] as const)('a follower whose log is 1 2 refuses what does not connect: %s', (_name, previous, hint) => {
+  ] as const)('a follower whose log is 1 2 refuses entries whose previous entry it lacks: %s', (_name, previous, hint) => {
     const one = new One(3, { log: logOf(1, 2) }).append('n2', 3, [previous[0], previous[1]]);
     expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: null, hint: { index: hint[0], term: hint[1] } }]);
   });
