@@ -9,6 +9,7 @@ import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { RaftMessage, RaftPersistBatch } from '../raft/messages.ts';
 import type { HardState, LogEntryId, SnapshotContentId, SnapshotMetadata, StoredSnapshot } from '../raft/stored-state.ts';
+import type { MemberStatus } from './generated/status.ts';
 
 export type ErrorFirstCallback<T = void> = (error: Error | null, value: T) => void;
 /** An error-first callback that receives either an error or a value; the other one is null. */
@@ -78,7 +79,7 @@ export interface RaftLogStore {
   /** Removes log segments that are no longer needed, since a snapshot contains all entries up to `upTo`. */
   compact(upTo: LogIndex, done: ErrorFirstCallback): void;
   /** Returns how long recent syncs of the log took, in milliseconds, for the node's status. */
-  syncTimes(): { readonly p50Ms: number; readonly p99Ms: number; readonly maxMs: number; readonly count: number };
+  syncTimes(): MemberStatus['sync'];
   close(done: ErrorFirstCallback): void;
 }
 

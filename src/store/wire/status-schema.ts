@@ -160,6 +160,10 @@ const syncTimes = lazyValue(() =>
     p99Ms: finiteNumberSchema,
     maxMs: finiteNumberSchema,
     count: nonNegativeIntSchema,
+    recentMaxMs: finiteNumberSchema
+      .nullable()
+      .optional()
+      .describe('The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0.'),
   }),
 );
 
@@ -414,7 +418,13 @@ export const memberStatusSchema = lazyValue(() =>
         ),
       links: z.array(linkStatus()).max(64),
       queues: z.object({ proposals: nonNegativeIntSchema, reads: nonNegativeIntSchema, unsynced: nonNegativeIntSchema }),
-      loopDelay: z.object({ p99Ms: finiteNumberSchema, maxMs: finiteNumberSchema }),
+      loopDelay: z.object({
+        p99Ms: finiteNumberSchema,
+        maxMs: finiteNumberSchema,
+        recentMaxMs: finiteNumberSchema
+          .optional()
+          .describe('The longest delay of the last two seconds. Absent up to release 0.9.0.'),
+      }),
       sync: syncTimes(),
       memoryBytes: nonNegativeIntSchema,
       processor: z

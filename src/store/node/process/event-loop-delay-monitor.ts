@@ -1,5 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
+import { RecentMaximum } from '../../../base/recent-maximum.ts';
 import { LATE_PING_MS } from '../../replica/health.ts';
+import type { MemberStatus } from '../../replica/status.ts';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;
@@ -27,6 +29,7 @@ const readLoopTimes = (): LoopTimes => ({ nowMs: performance.now(), activeMs: pe
 export class EventLoopDelayMonitor {
   /** Nanoseconds between the samples of the current window. */
   readonly #histogram = createHistogram();
+  readonly #recent = new RecentMaximum();
   readonly #windowMs: number;
   readonly #readTimes: () => LoopTimes;
   #timer: NodeJS.Timeout;
@@ -48,9 +51,13 @@ export class EventLoopDelayMonitor {
   }
 
   /** The delay beyond the sampling interval: the larger values of the current and the last complete window. */
-  delay(): { readonly p99Ms: number; readonly maxMs: number } {
+  delay(): MemberStatus['loopDelay'] {
     const running = this.#read();
-    return { p99Ms: Math.max(running.p99Ms, this.#last.p99Ms), maxMs: Math.max(running.maxMs, this.#last.maxMs) };
+    return {
+      p99Ms: Math.max(running.p99Ms, this.#last.p99Ms),
+      maxMs: Math.max(running.maxMs, this.#last.maxMs),
+      recentMaxMs: delayMs((this.#recent.read(this.#sampled.nowMs) ?? 0) * 1e6),
+    };
   }
 
   /** The total time in which a ping would have waited long enough to be late. */
@@ -71,7 +78,9 @@ export class EventLoopDelayMonitor {
     const lateMs = times.nowMs - this.#sampled.nowMs - this.#intervalMs;
     const activeMs = times.activeMs - this.#sampled.activeMs;
     // A long turn may begin and end within an idle interval. Only the active time shows its length then.
-    this.#record(Math.max(RESOLUTION_MS + lateMs, activeMs));
+    const gapMs = Math.max(RESOLUTION_MS + lateMs, activeMs);
+    this.#record(gapMs);
+    this.#recent.add(gapMs, times.nowMs);
     // An idle interval stands for several punctual samples, so that the percentile keeps its meaning.
     for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS) this.#record(RESOLUTION_MS);
     this.#sampled = times;

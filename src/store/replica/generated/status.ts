@@ -79,12 +79,16 @@ export interface MemberStatus {
   readonly loopDelay: {
     readonly p99Ms: number;
     readonly maxMs: number;
+    /** The longest delay of the last two seconds. Absent up to release 0.9.0. */
+    readonly recentMaxMs?: number | undefined;
   };
   readonly sync: {
     readonly p50Ms: number;
     readonly p99Ms: number;
     readonly maxMs: number;
     readonly count: number;
+    /** The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0. */
+    readonly recentMaxMs?: number | null | undefined;
   };
   readonly memoryBytes: number;
   /** Processor time that the process has used since its start. */

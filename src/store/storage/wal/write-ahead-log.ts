@@ -114,7 +114,7 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   syncTimes(): ReturnType<RaftLogStore['syncTimes']> {
-    return this.#options.syncTimes.summary();
+    return this.#options.syncTimes.summary(this.#options.disk.now());
   }
 
   /** Closes the log after the earlier appends have ended. Appends that wait for space on a full disk fail. */

@@ -51,6 +51,16 @@ describe('an idle event loop', () => {
     const { monitor, idle, stall } = monitorIdleLoop();
     idle(5_000);
     stall(300, true);
-    expect([monitor.delay(), monitor.stalledMs]).toEqual([{ p99Ms: expect.closeTo(0, 0), maxMs: expect.closeTo(280, 0) }, 260]);
+    expect(monitor.delay()).toEqual({ p99Ms: expect.closeTo(0, 0), maxMs: expect.closeTo(280, 0), recentMaxMs: 280 });
+    expect(monitor.stalledMs).toBe(260);
+  });
+
+  it('reports a stall as recent for two seconds', () => {
+    const { monitor, idle, stall } = monitorIdleLoop();
+    stall(300, true);
+    idle(1_400);
+    expect(monitor.delay().recentMaxMs).toBe(280);
+    idle(800);
+    expect(monitor.delay()).toMatchObject({ maxMs: expect.closeTo(280, 0), recentMaxMs: 0 });
   });
 });
