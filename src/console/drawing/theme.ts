@@ -218,8 +218,8 @@ export interface Glyphs extends DividerGlyphs {
   readonly holds: string;
   readonly broken: string;
   readonly bars: readonly string[];
-  /** A line at the bottom, in the middle and at the top of a cell. */
-  readonly levels: readonly string[];
+  /** Tops a bar that is higher than the scale of its plot. */
+  readonly offScale: string;
   /** Before a command that the user has typed. */
   readonly prompt: string;
   /** Whether the terminal can draw more than ASCII. */
@@ -258,7 +258,7 @@ export const UTF8_GLYPHS: Glyphs = {
   holds: '✓',
   broken: '✗',
   bars: [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
-  levels: ['▁', '─', '▔'],
+  offScale: '↑',
   prompt: '›',
   isUnicode: true,
 };
@@ -295,7 +295,7 @@ export const ASCII_GLYPHS: Glyphs = {
   holds: '+',
   broken: 'X',
   bars: [' ', '.', '.', ':', ':', '=', '=', '#', '#'],
-  levels: ['_', '-', '"'],
+  offScale: '^',
   prompt: '>',
   isUnicode: false,
 };

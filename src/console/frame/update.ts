@@ -85,7 +85,8 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
   const state = {
     ...before,
     ownsNodes,
-    metrics: addMetricsSample(before.metrics, status, wall, present),
+    // Nodes in virtual time are never late.
+    metrics: addMetricsSample(before.metrics, status, wall, present, before.debug === null ? now : 0),
     predictions: updatePredictions(before.predictions, status, wall),
     events: items === before.events.items && dropped === 0 ? before.events : { items, dropped: before.events.dropped + dropped },
   };

@@ -8,7 +8,7 @@ import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 const LATE_MS = 2_000;
 
 /** The age at which a node's last response counts as late. Idle or slow nodes are polled only every few seconds. */
-const LATE_WHEN_POLLED_MS = 10_000;
+export const LATE_WHEN_POLLED_MS = 10_000;
 
 export function lateAfterMs({ polling }: ClusterStatus): number {
   return polling === undefined ? LATE_MS : LATE_WHEN_POLLED_MS;

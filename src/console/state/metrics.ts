@@ -2,7 +2,8 @@
 import { majority } from '../../base/majority.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
-import { doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { findLeaderNode } from '../../ops/explain/log-cells.ts';
+import { type NodeReadings, readNodes } from './node-readings.ts';
 import { addPhase, type Phase } from './phases.ts';
 import { addCounterChange, type CounterChange, rateOfCounter } from './polled-counter.ts';
 
@@ -12,15 +13,21 @@ const SECOND_MS = 1_000;
 const MAX_SKIPPED_SECONDS = 3;
 /** One second has too few statuses for an estimate of the latency. */
 const LATENCY_SECONDS = 5;
+/**
+ * After `gapMs` without a status, as when the console was suspended, it is unknown when the counters grew. The statuses of that
+ * time may still arrive for `catchUpMs`.
+ */
+const MISSED = { subscribed: { gapMs: 3_500, catchUpMs: 1_000 }, polled: { gapMs: 10_000, catchUpMs: 4_000 } };
 
 export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
   readonly second: number;
   /** An index that was committed by the end of that second. */
   readonly commit: number;
-  readonly commitsPerSecond: number;
+  /** The rates are null for a second that the console has missed. */
+  readonly commitsPerSecond: number | null;
   /** Changes of the store. Elections and sessions also commit entries. */
-  readonly writesPerSecond: number;
+  readonly writesPerSecond: number | null;
   /** Average number of uncommitted entries in the leader's log during that second. */
   readonly waiting: number;
   /**
@@ -28,13 +35,10 @@ export interface MetricsSample {
    * committed.
    */
   readonly commitMs: number | null;
-  /** 99th percentile of recent fsync times in milliseconds, on the running node where it is highest. */
-  readonly fsyncMs: number;
-  /** The same for the delay of the event loop. Null if the nodes have no event loop. */
-  readonly loopMs: number | null;
-  readonly memoryBytes: number;
+  /** The figures of each node that reported in that second. */
+  readonly nodes: ReadonlyMap<string, NodeReadings>;
   /** Calls of etcd's API at all nodes; absent if none serves it. */
-  readonly etcdCallsPerSecond?: number;
+  readonly etcdCallsPerSecond?: number | null;
 }
 
 /** Calls since the start of each node. */
@@ -46,6 +50,10 @@ export interface MetricsHistory {
   readonly phases: readonly Phase[];
   /** The time of the newest status. */
   readonly updatedAt?: number;
+  /** The latest time that a node has put into its status, by its own clock. */
+  readonly reportedAt?: number;
+  /** Up to this time, the growth of a counter may stem from a time that the console has missed. */
+  readonly missedUntil?: number;
   /** For a polled cluster, the recent changes of its counters. */
   readonly polled?: Readonly<Record<'commit' | 'revision', readonly CounterChange[]>>;
   /** Values collected in the current second. They become a metrics sample when the second is over. */
@@ -60,14 +68,20 @@ export interface MetricsHistory {
   } | null;
 }
 
+const UNKNOWN_RATES = { commitsPerSecond: null, writesPerSecond: null, commitMs: null, etcdCallsPerSecond: null };
+
 export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
-/** Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. */
+/**
+ * Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. `now`: the
+ * same moment on the clock of the nodes' `seenAt`, which in a recording is the wall clock.
+ */
 export function addMetricsSample(
   before: MetricsHistory,
   cluster: ClusterStatus,
   wall: number,
   events: readonly ClusterEvent[] = [],
+  now: number = wall,
 ): MetricsHistory {
   const second = Math.floor(wall / SECOND_MS);
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
@@ -77,11 +91,13 @@ export function addMetricsSample(
   const etcdCalls = countEtcdCalls(cluster);
   const phases = addPhase(before.phases, cluster, wall, { events, previousAt: before.updatedAt ?? wall });
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
+  const missed = trackMissedTime(before, cluster, wall);
+  const known = wall < missed.missedUntil ? undefined : before.polled;
   const polled = cluster.polling && {
-    commit: addCounterChange(before.polled?.commit ?? [], commit, wall),
-    revision: addCounterChange(before.polled?.revision ?? [], revision, wall),
+    commit: addCounterChange(known?.commit ?? [], commit, wall),
+    revision: addCounterChange(known?.revision ?? [], revision, wall),
   };
-  const metrics = { ...before, updatedAt: wall, ...(polled && { polled }) };
+  const metrics = { ...before, ...missed, updatedAt: wall, ...(polled && { polled }) };
   const next = { second, leader: cluster.leader, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
   if (second === open.second)
@@ -91,12 +107,14 @@ export function addMetricsSample(
   const calls = [...etcdCalls].reduce((sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)), 0);
   const sample = {
     ...sampleOf(cluster, open, commit, seconds, before.samples),
+    nodes: readNodes(cluster, now),
     writesPerSecond: open.commit === 0 ? 0 : Math.max(0, revision - open.revision) / seconds,
     ...(polled && {
       commitsPerSecond: rateOfCounter(polled.commit, wall),
       writesPerSecond: rateOfCounter(polled.revision, wall),
     }),
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
+    ...(open.second * SECOND_MS < missed.missedUntil && UNKNOWN_RATES),
   };
   // An idle or busy console skips seconds. The sample is their average, and a hole would read as a time without writes.
   const covered = Array.from({ length: seconds > MAX_SKIPPED_SECONDS ? 1 : seconds }, (_, i) => ({
@@ -104,6 +122,19 @@ export function addMetricsSample(
     second: open.second + i,
   }));
   return { ...metrics, samples: [...metrics.samples, ...covered].slice(-MAX_SAMPLES), phases, open: next };
+}
+
+/** A console that wakes up first sees its own clock jump, and then, as it reads the waiting statuses, those of the nodes. */
+function trackMissedTime(
+  before: MetricsHistory,
+  { nodes, polling }: ClusterStatus,
+  wall: number,
+): { readonly reportedAt: number; readonly missedUntil: number } {
+  const { gapMs, catchUpMs } = polling === undefined ? MISSED.subscribed : MISSED.polled;
+  const reportedAt = Math.max(0, ...nodes.map(({ status }) => status?.wallTime ?? 0));
+  const jumpMs = Math.max(wall - (before.updatedAt ?? wall), reportedAt - (before.reportedAt || reportedAt));
+  const end = wall + catchUpMs;
+  return { reportedAt, missedUntil: jumpMs > gapMs ? end : Math.min(end, before.missedUntil ?? 0) };
 }
 
 function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {
@@ -117,8 +148,7 @@ function sampleOf(
   commit: number,
   seconds: number,
   earlier: readonly MetricsSample[],
-): Omit<MetricsSample, 'writesPerSecond'> {
-  const up = cluster.nodes.flatMap(({ state, status }) => (state === 'up' && status !== null ? [status] : []));
+): Omit<MetricsSample, 'writesPerSecond' | 'nodes'> {
   // 0 means that no node had reported.
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
   const waiting = open.waiting / open.looks;
@@ -134,9 +164,6 @@ function sampleOf(
     waiting,
     commitMs:
       commitsPerSecond > 0 && !hasNewLeader ? estimateCommitMs(cluster, [...recent, { waiting, commitsPerSecond }]) : null,
-    fsyncMs: Math.max(0, ...up.map(({ sync }) => sync.p99Ms)),
-    loopMs: doesClusterReportLogEntries(cluster) ? Math.max(0, ...up.map(({ loopDelay }) => loopDelay.p99Ms)) : null,
-    memoryBytes: Math.max(0, ...up.map(({ memoryBytes }) => memoryBytes)),
   };
 }
 
@@ -145,7 +172,7 @@ function estimateCommitMs(
   cluster: ClusterStatus,
   seconds: readonly Pick<MetricsSample, 'waiting' | 'commitsPerSecond'>[],
 ): number {
-  const total = (field: 'waiting' | 'commitsPerSecond'): number => seconds.reduce((sum, each) => sum + each[field], 0);
+  const total = (field: 'waiting' | 'commitsPerSecond'): number => seconds.reduce((sum, each) => sum + (each[field] ?? 0), 0);
   const voters = listVoters(cluster);
   const syncs = cluster.nodes.flatMap(({ id, state, status }) =>
     state === 'up' && status !== null && voters.includes(id) ? [status.sync.p50Ms] : [],
@@ -155,12 +182,12 @@ function estimateCommitMs(
 }
 
 /** Returns one metric for each of the last `count` seconds before `wall`; null for seconds without a sample. */
-export function metricSeries(
+export function metricSeries<T>(
   { samples }: MetricsHistory,
   wall: number,
   count: number,
-  pick: (sample: MetricsSample) => number | null,
-): readonly (number | null)[] {
+  pick: (sample: MetricsSample) => T | null,
+): readonly (T | null)[] {
   const bySecond = new Map(samples.map((sample) => [sample.second, sample]));
   const last = Math.floor(wall / SECOND_MS) - 1;
   return Array.from({ length: count }, (_, i) => {

@@ -52,7 +52,9 @@ const drawTimeAt = memoize(
     const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
     const timeline = {
       phases,
-      writes: new Map(samples.map((sample) => [sample.second, sample.writesPerSecond])),
+      writes: new Map(
+        samples.flatMap(({ second, writesPerSecond }) => (writesPerSecond === null ? [] : [[second, writesPerSecond]])),
+      ),
       failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const),
       end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
       cursor: moment?.wall ?? null,

@@ -1,11 +1,11 @@
 /** Draws writes, leaders and faults on one time axis, one column for each half second. */
 
-import { clamp } from '../../base/numbers.ts';
 import { isSingleWidthText, padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { formatOutageLength, listOutages, type Phase } from '../state/phases.ts';
+import { drawBarCell, findUsualPeak } from './bars.ts';
 import { blanks, firstFitting, type Label, placeLabels, shapesOf, solid } from './box.ts';
 import { faultWord, termStyle } from './node-state.ts';
 
@@ -94,11 +94,13 @@ function drawWrites(
   const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
   const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
   const outcomes = new Map(known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
-  const newest = Math.max(...writes.keys());
+  // The last few seconds may still get their figure.
+  const newest = Math.max(end / 1_000 - 5, ...writes.keys());
   // A dot says that nothing was written, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>
     phases.length === 0 || (from < newest * 1_000 && !writes.has(Math.floor(from / 1_000)));
-  const peak = HEADROOM * Math.max(LEAST_PEAK, ...columns.map(rateOf));
+  const rates = columns.filter(({ from }) => from % 1_000 === 0 && from < end - 1_000).map(rateOf);
+  const peak = HEADROOM * Math.max(LEAST_PEAK, findUsualPeak(rates));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
     const failure = outcomes.get(column.from);
@@ -106,7 +108,7 @@ function drawWrites(
     if (failure === 'refused' || isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
-    return [glyphs.bars[clamp(Math.ceil((8 * height * count) / peak) - 8 * y, 0, 8)] ?? ' ', 'good'];
+    return [drawBarCell(count / peak, y, height, glyphs), 'good'];
   };
   return Array.from({ length: height }, (_, row) =>
     runsOf(

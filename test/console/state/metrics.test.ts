@@ -10,7 +10,10 @@ const at = (commit: number, waiting: number): ClusterStatus =>
   withNode(fakeClusterStatus(3), 'n1', {}, { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) });
 
 const fold = (looks: readonly (readonly [number, ClusterStatus])[]): MetricsHistory =>
-  looks.reduce((metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms), NO_METRICS);
+  looks.reduce(
+    (metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms, [], 0),
+    NO_METRICS,
+  );
 
 describe('metrics', () => {
   it('make one sample a second: what left, what waited, and how long by Little’s law', () => {
@@ -25,7 +28,6 @@ describe('metrics', () => {
       [200, 20, 100],
       [0, 0, null],
     ]);
-    expect(samples[0]).toMatchObject({ fsyncMs: 2.4, loopMs: 1.1, memoryBytes: 61_000_000 });
   });
 
   it('estimate the latency from several seconds, and never below the sync time of a majority', () => {
@@ -35,17 +37,19 @@ describe('metrics', () => {
     expect(latencies(0, 0)).toEqual([fakeClusterStatus(3).nodes[0]?.status?.sync.p50Ms]);
   });
 
-  it('spread what came in one look over the seconds without one, and show the gap', () => {
+  it('spread what came in one look over a few seconds without one, and show a longer gap', () => {
     const metrics = fold([
       [0, at(100, 0)],
-      [4_000, at(500, 0)],
-      [5_000, at(500, 0)],
+      [2_000, at(300, 0)],
+      [6_000, at(700, 0)],
+      [7_000, at(700, 0)],
+      [8_000, at(700, 0)],
     ]);
-    expect(metrics.samples.map(({ commitsPerSecond }) => commitsPerSecond)).toEqual([100, 0]);
-    const wall = FAKE_NOW - (FAKE_NOW % 1_000) + 5_000;
-    expect(metricSeries(metrics, wall, 6, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([null, 100, null, null, null, 0]);
+    const wall = FAKE_NOW - (FAKE_NOW % 1_000) + 8_000;
+    const rates = (end: number, count: number) => metricSeries(metrics, end, count, ({ commitsPerSecond }) => commitsPerSecond);
+    expect(rates(wall, 9)).toEqual([null, 100, 100, null, null, null, null, null, 0]);
     // An earlier moment shows nothing of what came after it.
-    expect(metricSeries(metrics, wall - 4_000, 2, ({ commitsPerSecond }) => commitsPerSecond)).toEqual([null, 100]);
+    expect(rates(wall - 7_000, 2)).toEqual([null, 100]);
   });
 
   it('keep ten minutes, and take a clock that goes back', () => {

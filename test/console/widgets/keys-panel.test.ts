@@ -86,5 +86,10 @@ it('gives rows to the plots only while a delay is high', async () => {
   const cluster = await open();
   expect(cluster.session.text).toMatch(/DISK SYNC.*\n[│ ▁a-z]+\n╰/);
   await play(cluster, 'disk n2 --slow 80ms', 'put color blue');
-  expect(await cluster.pass(4_000)).toMatch(/DISK SYNC.*\n.*200ms +─+ │.*\n[│ ]+\n.* 0 +▁+ +│/);
+  expect(await cluster.pass(4_000)).toMatch(/DISK SYNC.*\n.*\n╰/);
+  for (let second = 0; second < 4; second += 1) {
+    await play(cluster, 'put color red');
+    await cluster.pass(1_000);
+  }
+  expect(cluster.session.text).toMatch(/DISK SYNC TIME n2 \d{2,3}ms.*\n(│.*\n){4}╰─ ! fault {2}\+ healed {2}● election/);
 });

@@ -37,6 +37,12 @@ it('draws writes, leaders and faults on one axis, with the gap of an outage', ()
   ]);
 });
 
+it('marks a burst as off scale, instead of flattening the other seconds', () => {
+  const burst = new Map([...writes, [20, 2_000]]);
+  const [row = []] = drawTimeline({ phases, writes: burst, failures: [], end: 29_500, cursor: null }, 39, 4, UTF8_GLYPHS);
+  expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}↑↑${'▆'.repeat(18)}`);
+});
+
 it('carries the cursor of time travel, scrolls back to it, and shows nothing after it', () => {
   expect(draw(20_000)[3]).toContain('▲ -24 s');
   expect(draw(31_000, 600_000)[0]).toMatch(/▆━━▼$/);
