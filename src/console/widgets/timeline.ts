@@ -31,6 +31,8 @@ const COLUMN_MS = 500;
 /** A steady rate leaves this much room above its bars, and a single write stays small. */
 const HEADROOM = 1.45;
 const LEAST_PEAK = 8;
+/** Even an idle console has the figure of a second within this time. */
+const FIGURE_DELAY_MS = 6_000;
 
 /** Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the bars taller. */
 export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: Glyphs): readonly Row[] {
@@ -94,11 +96,12 @@ function drawWrites(
   const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
   const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
   const outcomes = new Map(known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
-  // The last few seconds may still get their figure.
-  const newest = Math.max(end / 1_000 - 5, ...writes.keys());
+  const newest = Math.max(...writes.keys());
+  // The seconds after the newest figure will still get theirs, unless the figures have ceased.
+  const missedBefore = writes.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS ? Number.POSITIVE_INFINITY : newest * 1_000;
   // A dot says that nothing was written, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>
-    phases.length === 0 || (from < newest * 1_000 && !writes.has(Math.floor(from / 1_000)));
+    phases.length === 0 || (from < missedBefore && !writes.has(Math.floor(from / 1_000)));
   const rates = columns.filter(({ from }) => from % 1_000 === 0 && from < end - 1_000).map(rateOf);
   const peak = HEADROOM * Math.max(LEAST_PEAK, findUsualPeak(rates));
   const cell = (column: Column, x: number, y: number): readonly [string, Style] => {

@@ -43,6 +43,11 @@ it('marks a burst as off scale, instead of flattening the other seconds', () => 
   expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}↑↑${'▆'.repeat(18)}`);
 });
 
+it('leaves the seconds blank that a suspended console has missed', () => {
+  const [row = []] = drawTimeline({ phases, writes, failures: [], end: 68_500, cursor: null }, 39, 4, UTF8_GLYPHS);
+  expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}${' '.repeat(20)}`);
+});
+
 it('carries the cursor of time travel, scrolls back to it, and shows nothing after it', () => {
   expect(draw(20_000)[3]).toContain('▲ -24 s');
   expect(draw(31_000, 600_000)[0]).toMatch(/▆━━▼$/);

@@ -27,7 +27,7 @@ function watch(status: ClusterStatus, earlier = status): State {
   let metrics = NO_METRICS;
   for (let ago = 40; ago >= 0; ago -= 1)
     metrics = addMetricsSample(metrics, ago < 10 ? status : earlier, FAKE_NOW - ago * 1_000, [], 0);
-  return { ...consoleState(undefined, status), metrics, now: 0, wall: FAKE_NOW };
+  return { ...consoleState(), status, metrics, now: 0, wall: FAKE_NOW };
 }
 
 const textOf = (rows: readonly Row[]): string => rows.map(plainText).join('\n');
@@ -117,6 +117,7 @@ it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names',
     expect(rows).toHaveLength(height);
     expect(textOf(rows)).toMatch(/^[ -~\n]*$/);
     expect(Math.max(...rows.map(rowWidth))).toBe(width);
+    if (height > 7) expect(textOf(rows)).toMatch(/\S+ +80ms #+/);
   }
   expect(dashboard(state)).toMatch(/DISK SYNC TIME \S+ 80ms/);
 });
