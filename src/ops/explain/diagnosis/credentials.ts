@@ -363,11 +363,18 @@ function findOtherClusters(cluster: ClusterStatus, failed: readonly FailedConnec
 const describeComparison = (nodes: readonly string[]): string =>
   `check that ${list(nodes)} should still be in this cluster, and compare the address and the node.json of ${list(nodes)} with those that the others expect`;
 
+/** A node that is cut off from the leader refuses a new learner until it has received the change. */
+function isUnheardLearner({ leader, nodes }: ClusterStatus, { from, refusalKind, to }: FailedConnection): boolean {
+  const knows = (id: string | null): boolean | undefined =>
+    nodes.find((node) => node.id === id)?.status?.configuration.learners.some((learner) => learner === from);
+  return refusalKind === 'members' && knows(leader) === true && knows(to) === false;
+}
+
 function findRefusals(cluster: ClusterStatus, failed: readonly FailedConnection[]): readonly Finding[] {
   const hasLeader = (id: string): boolean =>
     cluster.nodes.some((node) => node.id === id && isReporting(node) && node.status.leader !== null);
   const endsByItself = (each: FailedConnection): boolean =>
-    hasRefusal(each, 'joining') && hasLeader(each.from) && hasLeader(each.to);
+    (hasRefusal(each, 'joining') && hasLeader(each.from) && hasLeader(each.to)) || isUnheardLearner(cluster, each);
   const byReason = Map.groupBy(
     failed.filter((each) => each.cause === 'refusal' && !endsByItself(each)),
     ({ reason }) => reason,

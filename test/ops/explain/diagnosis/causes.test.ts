@@ -6,7 +6,7 @@ import { judgeSilentNode } from '../../../../src/ops/cluster/watch/silent-nodes.
 import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
 import { RecentErrors } from '../../../../src/store/node/health/recent-errors.ts';
 import type { AddressAnswer, MemberStatus, NodeCheck, PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
-import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeIds, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
 const YEAR_MS = 365 * 86_400_000;
@@ -191,6 +191,15 @@ it('expects new members to refuse each other only while a leader fills both', ()
   const joining = ['n2', 'n3'].reduce((sofar, id) => withNode(sofar, id, {}, { lastIndex: asLogIndex(0) }), refusing);
   expect(listRefused(joining)).toEqual([]);
   expect(listRefused(withNode(joining, 'n3', {}, { leader: null }))).toHaveLength(1);
+});
+
+it('expects a node to refuse a new learner of which it has not heard yet', () => {
+  const refusing = withLinks(/n3>n2/, { ...refusedWith('n3 is not a member'), refusalKind: 'members' });
+  const withMembers = (cluster: ClusterStatus, id: string, learners: readonly string[]): ClusterStatus =>
+    withNode(cluster, id, {}, { configuration: { voters: fakeIds(2), outgoing: [], learners: learners.map(asNodeId) } });
+  const stranger = withMembers(withMembers(refusing, 'n2', []), 'n1', []);
+  expect(listRefused(stranger)).toHaveLength(1);
+  expect(listRefused(withMembers(stranger, 'n1', ['n3']))).toEqual([]);
 });
 
 it.each([
