@@ -55,6 +55,14 @@ plays('measures the outage of a frozen leader, and credits no fault with it', as
   await play.settle(3_000);
 });
 
+plays('does not hold the end of a leader against the forecast of an earlier fault', async (play, { leader, followers: [a] }) => {
+  await play.cluster.type(`kill ${a}`);
+  await play.settle(3_000);
+  play.cluster.signal(leader, 'kill');
+  await play.settle(2_000);
+  expect.soft(read(play, 'events') + read(play, 'faults')).not.toMatch(/not as predicted|writes paused/);
+});
+
 plays('advises what helps a paused node that was killed, and sees the end of a pause', async (play, { followers: [a, b] }) => {
   for (const id of [a, b]) await play.cluster.type(`pause ${id}`);
   play.cluster.signal(a, 'kill');

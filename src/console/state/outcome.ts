@@ -1,6 +1,7 @@
 /** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. */
 
 import type { NodeId } from '../../base/brand.ts';
+import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
@@ -72,8 +73,10 @@ export function evaluatePrediction(prediction: Prediction, history: ClusterHisto
 function observe(prediction: Prediction, { events, phases }: ClusterHistory, wall: number): Observation {
   const { since } = prediction.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
-  const interferedAt =
-    after.find((event) => event.time > since && interferes(event, prediction))?.time ?? Number.POSITIVE_INFINITY;
+  const interferedAt = Math.min(
+    after.find((event) => event.time > since && interferes(event, prediction))?.time ?? Number.POSITIVE_INFINITY,
+    findOtherLoss(after, prediction),
+  );
   const end = Math.min(wall, since + FAULT_OBSERVATION_MS, prediction.over?.at ?? Number.POSITIVE_INFINITY, interferedAt);
   const elected = after.flatMap((event) =>
     isRaftEventOfType(event, 'role') && event.raft.role === 'leader' && event.time >= since && event.time <= end
@@ -104,6 +107,20 @@ function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
   if (event.kind === 'process') return event.node !== null && !isEffectOf(fault, event.node, event.action);
   return event.kind === 'command' && event.fault === null && INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '');
+}
+
+/**
+ * The time at which a node lost its leader, although the fault touches neither of them and leaves a majority. An election can be
+ * over before the end of the leader's process is reported.
+ */
+function findOtherLoss(events: readonly ClusterEvent[], { fault, forecast }: Prediction): number {
+  for (const event of forecast.writes === 'go on' ? events : []) {
+    const loss = findLeaderLoss(event);
+    if (loss === null || loss.leader === event.node || fault.nodes.some((id) => id === loss.leader || id === event.node))
+      continue;
+    return Math.max(fault.since, event.time - loss.silenceMs);
+  }
+  return Number.POSITIVE_INFINITY;
 }
 
 /** Whether a fault explains what has happened to the process of a node. A node stops by itself when its disk fails. */

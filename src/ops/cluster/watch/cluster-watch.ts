@@ -49,6 +49,8 @@ export class ClusterWatch {
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
   readonly #nodes = new Map<NodeId, NodeWatch>();
   readonly #probes = new AddressProbes((id) => this.#noteAnswer(id));
+  /** When the connection to a node closed, which dates the end of its process. */
+  readonly #closedAt = new Map<NodeId, number>();
   readonly #seenMembers = new Set<NodeId>();
   #folder: FolderWatch | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -270,23 +272,28 @@ export class ClusterWatch {
 
   async #reportExit({ id, pid, status }: ObservedNode): Promise<void> {
     const { dir, statuses } = this.#options;
+    const time = this.#closedAt.get(id) ?? Date.now();
+    this.#closedAt.delete(id);
     const killed = statuses.status.faults.findLast(
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
     );
     if (killed !== undefined || dir === null) {
-      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? Date.now() });
+      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? time });
     }
     const isRemoved = this.#configuration !== null && !listMembers(this.#configuration).includes(id);
-    if (isRemoved) return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`);
+    if (isRemoved) return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`, { time });
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
     const isOrderly = statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
-    if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`);
+    if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, { time });
     const last = await findNodeExitError(dir, id);
-    this.#emit(id, 'process', 'error', `ended (pid ${pid})${last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`}`);
+    const cause = last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`;
+    this.#emit(id, 'process', 'error', `ended (pid ${pid})${cause}`, { time });
   }
 
   #onConnection(id: NodeId, connected: boolean): void {
     if (!connected) this.#options.checks.lost(id);
+    if (connected) this.#closedAt.delete(id);
+    else this.#closedAt.set(id, Date.now());
     if (this.#options.dir !== null) {
       if (!connected) void this.poll();
       return;
