@@ -16,6 +16,8 @@ const MAX_SECONDS = 60;
 const YOUNG_SECONDS = 15;
 /** An idle cluster gets a sample only every few seconds. An older one would pass for the present. */
 export const CURRENT_SECONDS = 5;
+/** Earlier trouble that was this many times worse goes off the scale, so that it does not hide the present one. */
+const OUTDATED_FACTOR = 4;
 
 export interface PlotAxes {
   readonly plot: Plot;
@@ -31,7 +33,9 @@ export function planAxes({ metrics, wall }: State, plot: Plot, cells: number): P
   const age = wall / 1_000 - (metrics.samples[0]?.second ?? Number.POSITIVE_INFINITY);
   const cellsPerSecond = Math.ceil(cells / (age < YOUNG_SECONDS ? YOUNG_SECONDS : MAX_SECONDS));
   const samples = metricSeries(metrics, wall, Math.ceil(cells / cellsPerSecond), (sample) => sample);
-  const peak = findUsualPeak(samples.map((sample) => (sample && pointOf(plot, sample)?.value) ?? null));
+  const values = samples.map((sample) => (sample && pointOf(plot, sample)?.value) ?? null);
+  const [usual, current] = [findUsualPeak(values), findUsualPeak(values.slice(-CURRENT_SECONDS))];
+  const peak = isHigh(plot, current) && usual > OUTDATED_FACTOR * current ? current : usual;
   return { plot, cells, cellsPerSecond, samples, top: chooseChartMaximum([peak], plot.least) };
 }
 

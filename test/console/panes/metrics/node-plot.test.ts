@@ -121,3 +121,8 @@ it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names',
   }
   expect(dashboard(state)).toMatch(/DISK SYNC TIME \S+ 80ms/);
 });
+
+it('scales to a disk that is slow now, and not to an earlier hang', () => {
+  const state = watch(withNode(healthy(), 'n2', {}, timings(600)), withNode(healthy(), 'n3', {}, { diskWaitMs: 20_000 }));
+  expect(plotRows(state, 'DISK SYNC').join('\n')).toMatch(/n2 +600ms ▁+▅+\nn3 +2ms ↑+▁+/);
+});
