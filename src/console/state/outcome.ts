@@ -42,8 +42,8 @@ interface Observation {
   readonly written: readonly number[];
   /** Whether the leader had uncommitted entries when the observation of the fault ended. */
   readonly waits: boolean;
-  /** The newest outage during the observation. It may last longer. */
-  readonly outage: Outage | null;
+  /** The outages during the observation, oldest first. The newest may last longer. */
+  readonly outages: readonly Outage[];
   /** Whether writes were stopped when the observation ended. */
   readonly endsStopped: boolean;
   /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
@@ -66,7 +66,7 @@ export function evaluatePrediction(prediction: Prediction, history: ClusterHisto
     predicted,
     observed: observedText(seen),
     wrong,
-    isStopped: seen.outage?.to === null,
+    isStopped: seen.outages.at(-1)?.to === null,
   };
 }
 
@@ -90,9 +90,9 @@ function observe(prediction: Prediction, { events, phases }: ClusterHistory, wal
   // An outage that begins at the end of the observation belongs to the next fault.
   const isDuring = ({ cause, from, to }: Outage): boolean =>
     cause?.id === prediction.fault.id || ((to === null || to > since) && (from === null || from < end || end === wall));
-  const outage = listOutages(phases).findLast(isDuring) ?? null;
-  const endsStopped = outage !== null && (outage.to === null || outage.to > end);
-  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outage, endsStopped, steady };
+  const outages = listOutages(phases).filter(isDuring);
+  const endsStopped = outages.some(({ to }) => to === null || to > end);
+  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outages, endsStopped, steady };
 }
 
 function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
@@ -148,11 +148,10 @@ function contradictions(seen: Observation): readonly string[] {
   return deviations;
 }
 
-function isLongOutage({ prediction: { fault, forecast }, outage, end }: Observation): boolean {
-  if (outage === null) return false;
-  return (
-    Math.min(outage.to ?? end, end) - Math.max(outage.from ?? 0, fault.since) > Math.max(SETTLED_MS, forecast.withinMs + GRACE_MS)
-  );
+function isLongOutage({ prediction: { fault, forecast }, outages, end }: Observation): boolean {
+  const stoppedMs = outages.reduce((sum, { from, to }) => sum + Math.min(to ?? end, end) - Math.max(from ?? 0, fault.since), 0);
+  const electionMs = forecast.election === false ? 0 : forecast.withinMs + GRACE_MS;
+  return stoppedMs > Math.max(SETTLED_MS, electionMs);
 }
 
 function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
@@ -187,12 +186,14 @@ function electedText({ prediction, elected, end }: Observation): string {
 }
 
 function commitsText(seen: Observation): string {
-  const { prediction, grown, end, steady, written, outage } = seen;
+  const { prediction, grown, end, steady, written, outages } = seen;
+  const outage = outages.at(-1);
   const { since } = prediction.fault;
   const after = grown.filter((at) => at > since + GRACE_MS);
   if (outage?.to === null) return 'writes are stopped';
-  if (outage !== null) {
+  if (outage !== undefined) {
     const length = formatOutageLength(outage);
+    if (outages.length > 1) return `writes paused ${outages.length} times, last for ${length}`;
     return `writes ${seen.endsStopped ? 'stopped' : 'paused'}${length === null ? '' : ` for ${length}`}`;
   }
   if (prediction.forecast.writes === 'stop' || prediction.forecast.writes === 'stay stopped')

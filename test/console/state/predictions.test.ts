@@ -171,6 +171,16 @@ describe('the forecast of a fault', () => {
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
+  it('does not call repeated stalls as predicted, and counts them', () => {
+    const slow = [set('disk n2,n3 --slow 2s', { kind: 'disk' })];
+    const stall = (ms: number, commit: number): readonly Frame[] => [
+      [ms + 2_100, stalled(at(commit, slow, 'n1', 4), 2_100)],
+      [ms + 2_300, at(commit + 4, slow)],
+    ];
+    const outcome = judged([...BUSY, [80, at(115, slow)], ...stall(100, 115), ...stall(2_500, 119)], 5_000);
+    expect(outcome).toMatchObject({ verdict: 'broken', observed: 'no election, writes paused 2 times, last for 2.3 s' });
+  });
+
   it('does not count idle time as a stop of writes', () => {
     const slow = [set('link n1 n2 --delay 80ms..120ms')];
     const oneWrite: readonly Frame[] = [
