@@ -110,7 +110,13 @@ const isBlameless = ({ nodes }: ClusterStatus, fault: ActiveFault, finding: Pick
   finding.kind === 'node-down' && nodes.some((node) => finding.nodes.includes(node.id) && isOvertaken(fault, node));
 
 export const listActiveCauses = (status: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
-  status.faults.filter((fault) => lingersMs(fault, finding) >= 0 && !isBlameless(status, fault, finding));
+  status.faults.filter(
+    (fault) =>
+      lingersMs(fault, finding) >= 0 &&
+      !isBlameless(status, fault, finding) &&
+      // A sync is measured when it ends, so a hang shows only afterwards.
+      (finding.kind !== 'slow-disk' || effectsOf(fault).some((effect) => effect !== 'hang' && CAUSED_BY['slow-disk']?.[effect])),
+  );
 
 export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const faults = finding.faults ?? listActiveCauses(moment.status, finding);
@@ -120,11 +126,17 @@ export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
+  if (finding.kind === 'slow-disk' && hasFastSyncs(node)) return { ...excused, isPassing: true };
   if (finding.kind !== 'node-down' || node === undefined) return excused;
   if (ended.kind === 'pause') return node.state === 'paused' ? excused : finding;
   return awaitsStart(node, ended, moment.wall)
     ? { ...finding, text: `${node.id} is about to start.`, remedy: [], isPassing: true }
     : finding;
+}
+
+function hasFastSyncs(node: ObservedNode | undefined): boolean {
+  const { p99Ms = 0, recentMaxMs } = node?.status?.sync ?? {};
+  return recentMaxMs != null && recentMaxMs < p99Ms / 4;
 }
 
 /** Only new syncs or a restart replace a node's old syncs. Its status does not say how old they are, so the disk may be slow too. */

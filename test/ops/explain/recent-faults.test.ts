@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asMillis } from '../../../src/base/brand.ts';
 import type { ActiveFault, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { findHungMajority } from '../../../src/ops/explain/diagnosis/hung-disks.ts';
 import { listLiveFindings } from '../../../src/ops/explain/findings.ts';
 import { applyRecentFaults } from '../../../src/ops/explain/recent-faults.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
@@ -133,4 +134,33 @@ it.each([
   const status = reporting({ ...symptom, uptimeMs: asMillis(45_000) });
   expect(examine(ended(status, command, 40_000))).toMatchObject([{ fix: '' }]);
   expect(examine(ended(status, command, 50_000))).toEqual(examine(status));
+});
+
+describe('findings whose figures are older than the present', () => {
+  const live = (status: ClusterStatus) => listLiveFindings({ status, events: [], wall: FAKE_NOW, now: 0 });
+  const withSync = (recentMaxMs: number): ClusterStatus =>
+    reporting({ sync: { p50Ms: 1, p99Ms: 411, maxMs: 420, count: 900, recentMaxMs }, uptimeMs: asMillis(900_000) });
+  const slowDisk = (status: ClusterStatus) => live(status).find(({ kind }) => kind === 'slow-disk');
+
+  it('does not warn of a healed disk whose syncs are fast again', () => {
+    expect(slowDisk(ended(withSync(400), 'disk n2 --slow 200ms', 1_000))?.severity).toBe('warn');
+    expect(slowDisk(ended(withSync(7), 'disk n2 --slow 200ms', 5_000))?.severity).toBe('info');
+  });
+
+  it('does not blame finished syncs on a hang', () => {
+    expect(slowDisk({ ...withSync(7), faults: [faultOf('disk n2 --hang')] })?.faults ?? []).toEqual([]);
+  });
+
+  it('gives the share of earlier stalls instead of a small delay', () => {
+    const status = reporting({ loopDelay: { p99Ms: 9, maxMs: 17 }, stalledShare: 0.4, uptimeMs: asMillis(900_000) });
+    expect(live(status).map(({ text }) => text)).toEqual([
+      'n2 stalls: its event loop was held up for 40 % of the last half minute.',
+    ]);
+  });
+});
+
+it('calls disks hung only if they are known to hang', () => {
+  const blocked = ['n1', 'n2', 'n3'].reduce((all, id) => withNode(all, id, {}, { diskWaitMs: 3_000 }), HEALTHY as ClusterStatus);
+  expect(findHungMajority(blocked)?.clause).toBe('3 of 5 disks are blocked');
+  expect(findHungMajority({ ...blocked, faults: [faultOf('disk n1,n2,n3 --hang')] })?.clause).toBe('3 of 5 disks hang');
 });

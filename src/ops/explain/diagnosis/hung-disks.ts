@@ -20,6 +20,8 @@ export function findHungMajority(cluster: ClusterStatus): { readonly nodes: read
   const [count, quorum] = [links.voters.length, majority(links.voters.length)];
   const left = maxVotersReachableByLeader(withoutNodes(links, nodes));
   if (left >= quorum || maxVotersReachableByLeader(links) < quorum) return null;
-  const disks = nodes.length === 1 ? `the disk of ${list(nodes)} hangs` : `${nodes.length} of ${count} disks hang`;
+  // A node cannot tell a disk that hangs from one that is very slow or full.
+  const [one, several] = nodes.every((id) => injected.includes(id)) ? ['hangs', 'hang'] : ['is blocked', 'are blocked'];
+  const disks = nodes.length === 1 ? `the disk of ${list(nodes)} ${one}` : `${nodes.length} of ${count} disks ${several}`;
   return { nodes, clause: count - nodes.length < quorum ? disks : `${disks}, so only ${left} of ${count} nodes can write` };
 }

@@ -20,6 +20,7 @@ export interface DiagnosisContext extends Pick<ExplanationContext, 'status' | 'e
 }
 
 const BUSY_LOOP_MS = 200;
+const MIN_STALL_MS = 50;
 const MAX_STALLED_SHARE = 0.2;
 const BUSY_SHARE = 0.7;
 /** The work of a start would dominate a shorter measurement. */
@@ -57,7 +58,12 @@ function findBusyNodes(context: DiagnosisContext, nodes: readonly ReportingNode[
   return nodes.flatMap(({ id, status: { loopDelay, scheduling, stalledShare = 0, uptimeMs } }) => {
     const stallsOften = stalledShare > MAX_STALLED_SHARE && uptimeMs > WARM_UP_MS;
     if (loopDelay.p99Ms <= BUSY_LOOP_MS && !stallsOften) return [];
-    const text = `${id} stalls: its event loop is up to ${Math.round(Math.max(loopDelay.p99Ms, loopDelay.maxMs))} ms late.`;
+    const lateMs = Math.round(Math.max(loopDelay.p99Ms, loopDelay.maxMs));
+    // The delays are measured over a shorter time than the share.
+    const text =
+      lateMs >= MIN_STALL_MS
+        ? `${id} stalls: its event loop is up to ${lateMs} ms late.`
+        : `${id} stalls: its event loop was held up for ${Math.round(100 * stalledShare)} % of the last half minute.`;
     const evidence = scheduling === undefined ? [] : [`In the last half minute it ${describeScheduling(scheduling)}.`];
     return {
       ...WARNING,
