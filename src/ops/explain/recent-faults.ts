@@ -1,7 +1,7 @@
 /**
  * Decides which injected faults explain a symptom. A fault explains only what it can cause, and only on its own nodes. After its
  * end, it does so for as long as the nodes may still report that symptom. This changes the advice of a finding. Only
- * `hasJustSeenHeal` changes a severity.
+ * `hasJustSeenHeal` and `hasFastSyncs` change a severity.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -126,7 +126,7 @@ export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
-  if (finding.kind === 'slow-disk' && hasFastSyncs(node)) return { ...excused, isPassing: true };
+  if (finding.kind === 'slow-disk' && hasFastSyncs(node)) return { ...excused, severity: 'info' };
   if (finding.kind !== 'node-down' || node === undefined) return excused;
   if (ended.kind === 'pause') return node.state === 'paused' ? excused : finding;
   return awaitsStart(node, ended, moment.wall)
