@@ -22,9 +22,11 @@ export function* checkLongestOutage({ commits, session: { state } }: LocalConsol
   if (!(Math.abs(1_000 * Number(said) - trueMs) <= TOLERANCE_MS)) yield `writes resume after ${trueMs} ms, and not ${said} s`;
 }
 
-export function* checkOutageLengths({ commits, env, isIdle, session: { state } }: LocalConsole): Generator<string> {
+export function* checkOutageLengths(cluster: LocalConsole): Generator<string> {
+  const { commits, env, isIdle, session } = cluster;
+  const { state } = session;
   if (isIdle) return;
-  const gaps = listGaps(commits);
+  const gaps = listGaps(commits).flatMap((ms, i) => [ms, ms + cluster.hidesLinkMs(commits[i] ?? 0)]);
   const openMs = env.now - (commits.at(-1) ?? 0);
   const text = ['overview', 'events', 'faults'].map((view) => readView(state, view)).join('\n');
   for (const [said, words, isBound, minutes = 0, seconds] of text.matchAll(LENGTH)) {
@@ -33,7 +35,10 @@ export function* checkOutageLengths({ commits, env, isIdle, session: { state } }
     const isOpen = words === 'WRITES STOPPED for';
     const fits = (trueMs: number): boolean =>
       ms <= trueMs + TOLERANCE_MS && (isBound !== undefined || ms >= trueMs - TOLERANCE_MS - (isOpen ? 1_000 : 0));
-    if (!(isOpen ? [openMs] : gaps).some(fits)) yield `no outage fits "${said}"`;
+    // Without writes, a gap in the commits only bounds the outages within it.
+    const mayBeIdle = !isOpen && listGaps(commits).some((gapMs, i) => (commits[i] ?? 0) <= cluster.idleUntil && ms <= gapMs);
+    if (!mayBeIdle && !(isOpen ? [openMs] : gaps).some(fits))
+      yield `no outage fits "${said}"; the longest gap in commits has ${Math.round(Math.max(...gaps))} ms`;
   }
 }
 
@@ -44,8 +49,9 @@ export async function checkSpares(cluster: LocalConsole): Promise<readonly strin
   const { faults, nodes } = cluster.env.driver.status();
   const weight = (id: string): number => faults.filter((fault) => fault.nodes.some((each) => each === id)).length;
   const running = nodes.filter(({ state }) => state === 'up').toSorted((a, b) => weight(a.id) - weight(b.id));
-  for (const { id } of running.slice(0, Number(count))) cluster.signal(id, 'kill');
   cluster.isIdle = false;
+  await cluster.pass(2 * FRAME_MS);
+  for (const { id } of running.slice(0, Number(count))) cluster.signal(id, 'kill');
   await cluster.pass(2 * FRAME_MS);
   const since = cluster.env.now;
   const hasCommitted = (): boolean => cluster.commits.some((at) => at > since);
@@ -61,7 +67,7 @@ export async function followAdvice(cluster: LocalConsole): Promise<readonly stri
         ? [step.name, ...step.args].join(' ')
         : [],
     );
-  const nameOf = ({ kind, nodes }: Finding): string => `${kind} ${nodes.join()}`;
+  const nameOf = ({ faults = [], kind, nodes }: Finding): string => [kind, ...nodes, ...faults.map(({ id }) => id)].join();
   for (let round = 0; round < 5; round += 1) {
     const finding = problemsOf(cluster.session.state).find((each) => linesOf(each).length > 0);
     if (finding === undefined) return [];

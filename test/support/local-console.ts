@@ -48,6 +48,8 @@ export class LocalConsole {
   /** The running nodes whose statuses do not arrive. */
   readonly late = new Set<NodeId>();
   isIdle = false;
+  /** The end of the last frame without a write. */
+  idleUntil = Number.NEGATIVE_INFINITY;
   status: ClusterStatus;
   onFrame: () => void = () => {};
   readonly #statuses: ClusterStatusStore;
@@ -117,6 +119,7 @@ export class LocalConsole {
         await control.call(this.#host, id, 'start');
       }
       await this.env.pass(frameMs / 2);
+      if (this.isIdle) this.idleUntil = this.env.now;
       this.#draw();
     }
   }
@@ -131,6 +134,12 @@ export class LocalConsole {
   /** Whether a node is frozen, and the console cannot know that yet. */
   get hasHiddenPause(): boolean {
     return this.status.nodes.some(({ id, state }) => state === 'up' && this.#frozen.has(id));
+  }
+
+  /** For how long after the time `at` the statuses still hide a link to a started node, although the simulator uses it. */
+  hidesLinkMs(at: number): number {
+    const ages = [...this.#pids.values()].map((startedAt) => at - startedAt).filter((age) => age >= START.servesMs);
+    return Math.max(0, ...ages.map((age) => START.dialedMs - age));
   }
 
   #thaw(id: NodeId): void {
