@@ -4,9 +4,9 @@ import { expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { problemsOf } from '../../src/console/state/diagnosis.ts';
-import { open, type Play, TIMEOUT_MS } from '../support/fault-play.ts';
+import { openPlay, type Play, TIMEOUT_MS } from '../support/fault-play.ts';
 import { checkLongestOutage, checkSpares, followAdvice } from '../support/figure-rules.ts';
-import { searchSize } from '../support/search-size.ts';
+import { RUNS_LONG_SEARCHES, searchSize } from '../support/search-size.ts';
 import { readView } from '../support/view-rules.ts';
 
 const N6 = asNodeId('n6');
@@ -20,7 +20,7 @@ function plays(name: string, run: (play: Play, cast: Cast) => Promise<void>, see
   it(
     name,
     async () => {
-      const play = await open(seed);
+      const play = await openPlay(seed, RUNS_LONG_SEARCHES);
       const leader = play.find('leader');
       const followers = play.cluster.status.nodes.flatMap(({ id }) => (id === leader ? [] : id));
       play.isAllInjected = false;

@@ -4,11 +4,13 @@ import { expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import type { FaultMenuItem } from '../../src/console/panes/fault-menu/items.ts';
 import { listOutages } from '../../src/console/state/phases.ts';
-import { open, TIMEOUT_MS } from '../support/fault-play.ts';
+import { openPlay, TIMEOUT_MS } from '../support/fault-play.ts';
 import { checkSpares, followAdvice } from '../support/figure-rules.ts';
 import { FRAME_MS, type LocalConsole } from '../support/local-console.ts';
 import { RUNS_LONG_SEARCHES, searchCases, searchSize } from '../support/search-size.ts';
 import { readView, readWhy } from '../support/view-rules.ts';
+
+const open = (seed = 1) => openPlay(seed, RUNS_LONG_SEARCHES);
 
 /** Holds what the console has said of one item against what then happened. */
 function* checkAccount(

@@ -7,11 +7,11 @@ import { buildFaultMenu, type FaultMenuItem } from '../../src/console/panes/faul
 import { checkCauses, checkOrder, checkOutageLengths, checkRunningNodes } from './figure-rules.ts';
 import { findFalseEvents } from './frame-rules.ts';
 import { FRAME_MS, LocalConsole } from './local-console.ts';
-import { RUNS_FULL_SEARCHES, RUNS_LONG_SEARCHES, searchSize } from './search-size.ts';
+import { RUNS_FULL_SEARCHES } from './search-size.ts';
 import { checkAdvice, checkOverview, checkSettledViews } from './view-rules.ts';
 
 /** An election is over after the first time. A start, a stall and the findings about a disk take the second. */
-const [SETTLE_MS, SLOW_SETTLE_MS] = [searchSize(4_400, 1_200), searchSize(5_400, 4_000)];
+const SETTLE_MS = { long: { usual: 4_400, slow: 5_400 }, short: { usual: 1_200, slow: 4_000 } };
 export const TIMEOUT_MS = 120_000;
 
 export class Play {
@@ -19,8 +19,10 @@ export class Play {
   readonly claims = new Set<string>();
   /** False once the trouble comes from outside, so that healing is not the only remedy. */
   isAllInjected = true;
+  readonly #length: keyof typeof SETTLE_MS;
 
-  constructor(cluster: LocalConsole) {
+  constructor(cluster: LocalConsole, isLong: boolean) {
+    this.#length = isLong ? 'long' : 'short';
     this.cluster = cluster;
     let before = cluster.session.state.status;
     cluster.onFrame = () => {
@@ -49,13 +51,13 @@ export class Play {
     const { cluster } = this;
     await cluster.type(line);
     const isSlow = cluster.starts.size > 0 || /^stall|--(slow|hang|full)/.test(line);
-    await cluster.pass(isSlow ? SLOW_SETTLE_MS : SETTLE_MS);
+    await cluster.pass(SETTLE_MS[this.#length][isSlow ? 'slow' : 'usual']);
     this.note([...checkOverview(cluster), ...checkSettledViews(cluster)]);
     this.note([...checkOutageLengths(cluster), ...checkCauses(cluster)]);
   }
 
   /** Lets time pass after a change that is in no ledger. */
-  async settle(ms = SLOW_SETTLE_MS, frameMs = FRAME_MS): Promise<void> {
+  async settle(ms: number, frameMs = FRAME_MS): Promise<void> {
     const { cluster } = this;
     this.isAllInjected = false;
     await cluster.pass(ms, frameMs);
@@ -64,10 +66,10 @@ export class Play {
 
   async finish(): Promise<void> {
     this.note([...checkOutageLengths(this.cluster), ...checkOrder(this.cluster)]);
-    if (RUNS_LONG_SEARCHES) await this.cluster.pass(55_000, 5_000);
+    if (this.#length === 'long') await this.cluster.pass(55_000, 5_000);
     this.note(findFalseEvents(this.cluster.events));
     if (this.claims.size > 0) expect.fail([...this.claims].join('; '));
   }
 }
 
-export const open = async (seed = 1): Promise<Play> => new Play(await LocalConsole.open(seed));
+export const openPlay = async (seed: number, isLong: boolean): Promise<Play> => new Play(await LocalConsole.open(seed), isLong);
