@@ -172,6 +172,8 @@ function objects(set: StatefulSetName, { etcdApi, members, quotaBytes = 0 }: Nod
   const memory = `${256 + Math.ceil((3 * quotaBytes) / MIB)}Mi`;
   const storage = `${Math.max(10, 1 + Math.ceil((2 * quotaBytes) / GIB))}Gi`;
   return `# Edit this file as you need, and apply it with kubectl apply -k. kustomization.yaml adds the members and the Secret.
+# A change of the pods starts a rollout, which deletes a pod even while another one is not ready. To restart them safely, first
+# follow the section Upgrade of: raftkv-tui help operate/containers.md
 apiVersion: v1
 kind: Service
 metadata:
