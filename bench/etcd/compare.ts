@@ -2,12 +2,12 @@
  * This store and etcd on the same machine, in the same run, with the same generator, in many short rounds that alternate.
  * A ratio is the median over the pairs of rounds, so a drift of the machine cancels out. Linux.
  * Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4] [--only put,get] [--clients 1,64,256,256/16]
- *   [--value-size 256] [--etcd-api] [--json FILE]
+ *   [--value-size 256] [--large-puts 50000] [--etcd-api] [--json FILE]
  * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
  * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and
  * - cold: one client's first 2,500 puts, with a new cluster for each round
- * - put-2k: puts of 2 KiB of random bytes
+ * - put-2k: `--large-puts` puts of 2 KiB of random bytes, enough for several snapshots, in at most five rounds with new clusters
  * - renew: renewals of 10,000 leases by one client
  * - fan-out: a put, until 1,000 watches have reported it
  * - idle-watches: puts of 64 clients beside 10,000 watches of other keys, and without them
@@ -23,13 +23,14 @@ import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing } from './etcd-cluster.ts';
 import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
-import { type Measured, measureColdPuts, measureInTurn, prepare } from './measure.ts';
+import { type Measured, measureColdPuts, measureInTurn, measureLongRun, prepare } from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
   rounds: { type: 'string', default: '20' },
   seconds: { type: 'string', default: '0.4' },
   'value-size': { type: 'string', default: '256' },
+  'large-puts': { type: 'string', default: '50000' },
   only: { type: 'string', default: 'put,get' },
   clients: { type: 'string', default: '1,64,256,256/16' },
   'etcd-api': { type: 'boolean', default: false },
@@ -42,6 +43,7 @@ const wanted = values.only.split(',').map((each) => {
 });
 const LOADS: readonly string[] = [...BENCH_MIXES, 'cold', 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
 const COLD_PUTS = 2_500;
+const MAX_LONG_ROUNDS = 5;
 const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ratio (95 % interval)', 'ops/s'];
 
 const missing = etcdMissing();
@@ -80,25 +82,47 @@ function report(row: Row): void {
   printMarkdown(rowText(row));
 }
 
-async function compareCold(nodes: number): Promise<Row> {
+/** Each round has a new cluster, and only one store runs at a time. */
+async function measureAlone(
+  nodes: number,
+  rounds: number,
+  measure: (store: Contender) => Promise<Measured>,
+): Promise<Pick<Row, 'against' | 'first' | 'nodes' | 'second'>> {
   const [first, second]: [Measured[], Measured[]] = [[], []];
-  for (let round = 0; round < Number(values.rounds); round += 1) {
-    const newHome = cleanup.home('raftkv-cold-');
+  for (let round = 0; round < rounds; round += 1) {
+    const newHome = cleanup.home('raftkv-alone-');
     const sides = [
-      { rounds: first, start: () => startOurs(newHome, nodes, { etcdApi: values['etcd-api'] }) },
-      { rounds: second, start: () => startEtcd(newHome, nodes, cleanup) },
+      { measured: first, start: () => startOurs(newHome, nodes, { etcdApi: values['etcd-api'] }) },
+      { measured: second, start: () => startEtcd(newHome, nodes, cleanup) },
     ];
-    for (const { rounds, start } of round % 2 === 0 ? sides : sides.toReversed()) {
+    for (const { measured, start } of round % 2 === 0 ? sides : sides.toReversed()) {
       const store = await start();
-      rounds.push(await measureColdPuts(store, COLD_PUTS, valueBytes).finally(() => store.stop()));
+      measured.push(await measure(store).finally(() => store.stop()));
     }
   }
-  return { nodes, load: `the first ${formatFigure(COLD_PUTS)} puts`, clients: '1 / 1', against: 'etcd', first, second };
+  return { nodes, against: 'etcd', first, second };
+}
+
+async function compareCold(nodes: number): Promise<void> {
+  const rounds = await measureAlone(nodes, Number(values.rounds), (store) => measureColdPuts(store, COLD_PUTS, valueBytes));
+  report({ ...rounds, load: `the first ${formatFigure(COLD_PUTS)} puts`, clients: '1 / 1' });
+}
+
+async function compareLargePuts(nodes: number, size: string): Promise<void> {
+  const [clients = 1, connections = clients] = size.split('/').map(Number);
+  const puts = Number(values['large-puts']);
+  const rounds = await measureAlone(nodes, Math.min(MAX_LONG_ROUNDS, Number(values.rounds)), (store) =>
+    measureLongRun(randomPuts(store, clients, connections), puts),
+  );
+  report({ ...rounds, load: `${formatFigure(puts)} puts of 2 KiB of random bytes`, clients: `${clients} / ${connections}` });
 }
 
 async function compareAt(nodes: number): Promise<void> {
-  const warm = wanted.filter(({ name }) => name !== 'cold');
-  if (warm.length < wanted.length) report(await compareCold(nodes));
+  const warm = wanted.filter(({ name }) => name !== 'cold' && name !== 'put-2k');
+  for (const { name, clients } of wanted) {
+    if (name === 'cold') await compareCold(nodes);
+    if (name === 'put-2k') for (const size of clients) await compareLargePuts(nodes, size);
+  }
   if (warm.length === 0) return;
   const stores = await Promise.all([startOurs(home, nodes, { etcdApi: values['etcd-api'] }), startEtcd(home, nodes, cleanup)]);
   try {
@@ -126,12 +150,10 @@ async function* compare(
   else if (name === 'renew') yield withEtcd('renewal, of 10,000 leases', renewals);
   else if (name === 'fan-out') yield withEtcd('a change to 1,000 watches', fanOut);
   else {
-    const mix = BENCH_MIXES.find((each) => each === name);
+    const mix = BENCH_MIXES.find((each) => each === name) ?? 'put';
     for (const size of sizes) {
       const [clients = 1, connections = clients] = size.split('/').map(Number);
-      if (mix === undefined)
-        yield await withEtcd('put, 2 KiB of random bytes', (store) => randomPuts(store, clients, connections));
-      else yield await withEtcd(mix, (store) => ({ store, mix, valueBytes, clients, connections }));
+      yield await withEtcd(mix, (store) => ({ store, mix, valueBytes, clients, connections }));
     }
   }
 }

@@ -50,8 +50,9 @@ type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', nu
 const KEYS = 10_000;
 /** V8 optimises code after a number of calls, so a fixed time would leave a slow machine cold. */
 const WARM_UP_CALLS = 10_000;
-/** Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. */
+/** Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. A long run gets more time. */
 const MAX_COUNTED_SECONDS = 60;
+const MIN_CALLS_PER_SECOND = 200;
 /** The beginning of each round is not measured, since the other store has just had the processors. */
 const SETTLING_SECONDS = { usual: 0.1, afterSetUp: 0.3 };
 
@@ -96,6 +97,17 @@ export async function measureColdPuts(store: Measurable, calls: number, valueByt
   }
 }
 
+/** Measures a fixed number of calls without a break, after the warm-up. */
+export async function measureLongRun(trial: Trial, calls: number): Promise<Measured> {
+  const targets = await Promise.all(Array.from({ length: trial.connections }, () => trial.store.open()));
+  try {
+    await measureCalls(trial, targets, WARM_UP_CALLS);
+    return await measureCalls(trial, targets, calls);
+  } finally {
+    for (const target of targets) target.close();
+  }
+}
+
 /** Writes the keys that reads need. */
 export async function prepare(store: Measurable): Promise<void> {
   const target = await store.open();
@@ -105,7 +117,8 @@ export async function prepare(store: Measurable): Promise<void> {
 
 function measureCalls(trial: Trial, targets: readonly BenchmarkTarget[], calls: number): Promise<Measured> {
   const enough = new AbortController();
-  const options = { ...defaultOptions(), ...trial, seconds: MAX_COUNTED_SECONDS, signal: enough.signal };
+  const seconds = Math.max(MAX_COUNTED_SECONDS, calls / MIN_CALLS_PER_SECOND);
+  const options = { ...defaultOptions(), ...trial, seconds, signal: enough.signal };
   return measure(trial, targets, options, {
     progress: (_, operations) => {
       if (operations >= calls) enough.abort();

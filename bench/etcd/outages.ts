@@ -4,7 +4,9 @@
  * Run with: npm run bench -- etcd-outages [--only launch,kill,pause,restart] [--nodes 3] [--trials 5] [--keys 1000000]
  * `launch`, `restart`: from the command (etcd: from its processes) to the first acknowledged put; `kill`, `pause`: from SIGKILL or
  * SIGSTOP of the leader to the next acknowledged put. `restart` fills both with `--keys` first, writes a while, and tells of memory.
+ * It restarts them straight after that load, and again after half a minute without writes.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { describeMachine } from '../machine.ts';
@@ -25,6 +27,7 @@ if (missing !== null) {
 }
 
 const VALUE = 'v'.repeat(256);
+const QUIET_SECONDS = 30;
 const nodes = Number(values.nodes);
 const trials = Number(values.trials);
 const keys = Number(values.keys);
@@ -97,6 +100,7 @@ function loss(how: 'SIGKILL' | 'SIGSTOP'): Trial {
 /** One at a time: two stores with a million keys would fight for the page cache. */
 async function restarts(): Promise<void> {
   const times: number[][] = [];
+  const quietTimes: number[][] = [];
   const loaded: (readonly number[])[] = [];
   const reloaded: (readonly number[])[] = [];
   for (const subject of subjects) {
@@ -105,19 +109,26 @@ async function restarts(): Promise<void> {
     await subject.fill(pairs(0, keys));
     await subject.fill(pairs(0, keys / 10));
     loaded.push(await subject.residentMiB());
-    const restarted: number[] = [];
-    for (let trial = 0; trial < trials; trial += 1) {
-      await subject.stop();
-      restarted.push(await timed(() => subject.launch().then(() => subject.put(`again-${trial}`, VALUE))));
-    }
-    times.push(restarted);
+    times.push(await restartRepeatedly(subject));
     reloaded.push(await subject.residentMiB());
+    await sleep(QUIET_SECONDS * 1_000);
+    quietTimes.push(await restartRepeatedly(subject));
     await subject.stop();
     subject.erase();
   }
   tell(`restart with ${keys.toLocaleString('en')} keys to the first accepted put`, times);
+  tell(`the same after ${QUIET_SECONDS} s without writes`, quietTimes);
   tell('resident with these keys, a tenth of them written again', loaded, 'MiB');
-  tell('resident right after the restart', reloaded, 'MiB');
+  tell('resident after a restart straight after the load', reloaded, 'MiB');
+}
+
+async function restartRepeatedly(subject: Subject): Promise<number[]> {
+  const times: number[] = [];
+  for (let trial = 0; trial < trials; trial += 1) {
+    await subject.stop();
+    times.push(await timed(() => subject.launch().then(() => subject.put(`again-${trial}`, VALUE))));
+  }
+  return times;
 }
 
 /** Keys of sixteen bytes, spread over the whole order; some of them once more are overwritten. */

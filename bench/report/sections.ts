@@ -26,7 +26,12 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
   return {
     throughput: [{ command: etcd('put:1,put:64,put:256,put:256/16,get:1,get:64,get:256/16'), seconds: 18 + 14 * paired }],
     cold: [{ command: `etcd --nodes 3 --rounds ${rounds + 1} --only cold`, seconds: 20 * (rounds + 1) }],
-    'etcd-api': [{ command: `${etcd('put:64,put-2k:64,get:64')} --etcd-api`, seconds: 18 + 6 * paired }],
+    'etcd-api': [
+      {
+        command: `${etcd('put-2k:64,put:64,get:64')} --etcd-api --large-puts ${Math.ceil(keys / 20)}`,
+        seconds: 18 + 4 * paired + 5 * (25 + 90 * millions),
+      },
+    ],
     leases: [{ command: etcd('keep-alive:1,keep-alive:64'), seconds: 18 + 4 * paired }],
     import: [{ command: `${goals('import')} ${records}`, seconds: rounds * (6 + 34 * millions) }],
     'bulk-import': [{ command: `${goals('transactions')} ${records}`, seconds: rounds * (6 + 13 * millions) }],
@@ -43,7 +48,7 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     overload: [{ command: 'overload', times: rounds, seconds: 95 }],
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
     'catch-up': [{ command: 'catch-up', seconds: 60 }],
-    restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 10 + millions * (150 + 25 * rounds) }],
+    restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 70 + millions * (150 + 50 * rounds) }],
     commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
   };
 }
