@@ -265,6 +265,10 @@ export const LIMITS = {
    * is not written too often (Raft dissertation §5.1.3).
    */
   snapshotShare: 0.25,
+  /** A node also takes a snapshot when no second has had more than `lightWrites` for `quietMs`, after `heavyWrites` beyond that. */
+  lightWrites: 200,
+  heavyWrites: 20_000,
+  quietMs: 4_000,
   /** Number of log entries that a node keeps although a snapshot contains them, for followers that lag a little. */
   logTailKept: 10_000,
   logTailKeptBytes: 16 * 1_024 * 1_024,

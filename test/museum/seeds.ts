@@ -19,6 +19,7 @@ const PLAIN = {
   bursts: false,
   aged: false,
   littleMemory: false,
+  quietSnapshots: false,
   shortPauses: false,
   variesClients: false,
 } as const;

@@ -63,6 +63,8 @@ export interface SimOptions {
   readonly aged?: boolean;
   /** The nodes that shorten their log and their history for lack of memory (machine/memory.ts). */
   readonly littleMemory?: readonly string[];
+  /** If present, the nodes also take a snapshot when writes pause for this long. */
+  readonly quietMs?: number;
   /** Whether about half of the clients have a limited token, and about half end their calls by a signal (client-settings.ts). */
   readonly variesClients: boolean;
   /** The deadline of each call of a caller. */
@@ -145,6 +147,7 @@ export interface SimOptionOverrides {
   readonly aged?: boolean;
   /** Whether most nodes have little memory: in every seed (true), in none (false), or in some (absent). */
   readonly littleMemory?: boolean;
+  readonly quietSnapshots?: boolean;
   /** Default: most seeds have bursts. */
   readonly bursts?: boolean;
   /** Default: some seeds have short pauses. */
@@ -234,7 +237,16 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     logTailUnits: LIMITS.logTailKeptBytes,
     memberLimits: DEFAULT_SIM_REPLICA_LIMITS,
   };
-  return addLittleMemory(addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides), overrides);
+  const options = addAge(addBursts(addEtcdRoom(complete(usual, overrides)), overrides), overrides);
+  return addQuietSnapshots(addLittleMemory(options, overrides), overrides);
+}
+
+function addQuietSnapshots(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
+  const random = createSeededRandom(options.seed).fork('quiet snapshots');
+  const isDrawn = random.next() < 0.15;
+  if (!(overrides.quietSnapshots ?? isDrawn)) return options;
+  // A member must answer within a quarter of the pause.
+  return { ...options, quietMs: Math.max(random.integer(60, 160), 8 * options.latencyMs[1]) };
 }
 
 function addLittleMemory(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
@@ -499,6 +511,7 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
     ['aged', options.aged ? 'yes' : 'no'],
     ['little memory', options.littleMemory?.join(', ') ?? 'none'],
+    ['quiet snapshots', options.quietMs === undefined ? 'no' : `after ${options.quietMs} ms without writes`],
     ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],

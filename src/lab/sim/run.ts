@@ -530,6 +530,7 @@ function snapshotPolicyOf(options: SimOptions): Partial<SnapshotPolicy> {
     tailEntries: options.logTail,
     tailBytes: options.logTailUnits,
     chunkBytes: 512,
+    ...(options.quietMs !== undefined && { quietMs: options.quietMs, lightWrites: 0, heavyWrites: 10 }),
   };
 }
 

@@ -30,7 +30,7 @@ import type { NodeContext } from './node-context.ts';
 import { AddressKeeper } from './peers/address-keeper.ts';
 import { PeerMembership } from './peers/peer-membership.ts';
 import { createRaftTransport } from './peers/raft-transport.ts';
-import { createGrowthGuard, createMemoryTrimmer } from './process/capacity.ts';
+import { countNodesHere, createGrowthGuard, createMemoryTrimmer } from './process/capacity.ts';
 import { NodeRecovery } from './recovery/node-recovery.ts';
 import { OldMachines } from './recovery/old-machines.ts';
 import { ReplicaReporter } from './report/replica-reporter.ts';
@@ -293,13 +293,14 @@ export class PeerSide {
       snapshots: opened.snapshots,
       snapshotPolicy:
         config.snapshotEntries === undefined
-          ? staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length)
+          ? { ...staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length), membersOnDisk: countNodesHere(config) }
           : frequentSnapshotPolicy(config.snapshotEntries),
       historyLimits: historyLimitsOf(config),
       refusesGrowth: (dataBytes) => {
         this.#trimmer.check();
         return this.growth.refuses(dataBytes);
       },
+      hasSpareMemory: (dataBytes) => this.growth.hasSpareMemory(dataBytes),
       overloads: this.#context.overloads,
       transport: this.#transport,
       tracer: trace.tracer,

@@ -14,6 +14,8 @@ const FREEING_REFUSE_RATIO = 0.9;
 /** Share of the amount at which writes are refused. Once the data has reached it, the node warns. */
 const WARN_RATIO = 0.8;
 export const MEMORY_WARNING_SHARE = WARN_RATIO * REFUSE_RATIO;
+/** Below this share of each limit, a node has memory to spare. */
+const SPARE_RATIO = 0.5;
 /** Milliseconds for which a measurement of the process's memory is used before a new one is made. */
 const MAX_AGE_MS = 100;
 
@@ -70,6 +72,10 @@ export class GrowthGuard {
 
   refuses(dataBytes: number): boolean {
     return this.shortage(dataBytes)?.refusesWrites === true;
+  }
+
+  hasSpareMemory(dataBytes: number): boolean {
+    return this.#options.readMemory(dataBytes).every((use) => shareOf(use) < SPARE_RATIO);
   }
 
   /** Returns whether the stored data has nearly or completely used up the quota or the memory; null if neither is the case. */

@@ -36,6 +36,8 @@ export interface ReplicaOptions extends CoreOptions {
   readonly queueLimits?: ReplicaQueueLimits;
   /** Whether to refuse writes that would enlarge a store of `dataBytes`. They are not logged. Default: never. */
   readonly refusesGrowth?: (dataBytes: number) => boolean;
+  /** Whether a member with a store of `dataBytes` has the memory for work that it can do without. Default: always. */
+  readonly hasSpareMemory?: (dataBytes: number) => boolean;
   /** Counts the calls that are refused with OVERLOADED. Default: a new counter. */
   readonly overloads?: OverloadCounter;
   readonly transport: RaftTransport;

@@ -71,6 +71,15 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     policy: options.snapshotPolicy ?? {},
     log: core,
     isBusy: () => state.progress.isFarBehind || core.hasStragglers,
+    quiet: {
+      id: options.id,
+      now: () => clock.now(),
+      schedule,
+      status,
+      askForHashes: () => stateExchange.askAll(),
+      hasReported: (member, index, since) => stateExchange.hasReported(member, index, since),
+      hasSpareMemory: () => options.hasSpareMemory?.(state.machine.dataBytes) ?? true,
+    },
     appendNoop: () => core.appendNoop(),
     sendsHistory: (to) => allTakeHistory(core, options, to),
     send: (message) => transport.send(message),
@@ -113,10 +122,15 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
       if (index <= state.index) snapshotter.replaceLog();
     },
   });
-  const stateExchange = new StateExchange(options, state, { status, termAt: (index) => core.termAt(index) }, () => {
-    accept({ type: 'state-diverged' });
-    calls.failAll('NOT_LEADER');
-  });
+  const stateExchange: StateExchange = new StateExchange(
+    options,
+    state,
+    { status, termAt: (index) => core.termAt(index) },
+    () => {
+      accept({ type: 'state-diverged' });
+      calls.failAll('NOT_LEADER');
+    },
+  );
   stateExchange.begin(recovered.snapshot?.snapshot.time ?? null);
   const peers = new ReplicaPeers({ core, stateExchange, progress: state.progress, tracer, status, accept });
 

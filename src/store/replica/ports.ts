@@ -96,6 +96,11 @@ export interface SnapshotReceiveResult {
   readonly loaded: { readonly snapshot: SnapshotWithHistory; readonly machine: KvMachine } | null;
 }
 
+/** A snapshot that the member can do without. It is given up if the disk has less room, or if its history cannot be stored. */
+export interface OptionalSnapshot {
+  readonly minFreeBytes: number;
+}
+
 /** The snapshots in a member's directory. The process survives errors of these methods, since the log still has all entries. */
 export interface SnapshotStore {
   readonly newest: SnapshotWithHistory | null;
@@ -107,12 +112,13 @@ export interface SnapshotStore {
   beforePublish: (receivedIndex: LogIndex | null, done: ErrorFirstCallback) => void;
   /**
    * Writes a snapshot of the store from the chunks of `cut`. Calls back when the file is durable and was read back without
-   * errors, or with null if the write was cancelled. Only one snapshot is written at a time.
+   * errors, or with null if the write was cancelled or given up. Only one snapshot is written at a time.
    */
   write(
     head: SnapshotMetadata,
     cut: SnapshotChunkSource,
     done: ErrorFirstResultCallback<SnapshotWithHistory | null>,
+    optional?: OptionalSnapshot | null,
   ): CancelFunction;
   /** Returns what to send of a snapshot: with its history if that is wanted and can be read, or else without it. */
   offer(snapshot: SnapshotContentId, wantsHistory: boolean): SentSnapshot;

@@ -46,6 +46,7 @@ export class StateExchange {
   readonly #core: Core;
   readonly #onStopped: () => void;
   readonly #comparison = new StateComparison();
+  readonly #lastReports = new Map<NodeId, { readonly index: LogIndex; readonly at: Millis }>();
   #divergence: StateDivergence | null;
   /** The applied index when this member last checked whether its state is unchanged. */
   #indexAtLastPoll = -1;
@@ -113,12 +114,26 @@ export class StateExchange {
 
   received({ from, index, term, hash, asks }: StateHashMessage): void {
     if (this.isStopped || this.#hasEnded) return;
+    this.#lastReports.set(from, { index, at: this.#options.clock.now() });
     const current = this.#currentReport();
     if (index === current.index) this.#comparison.addOwnHash(current);
     const own = this.#comparison.addPeerHash(from, { index, term, hash }, current.index);
     if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
     if (this.#awaitsAnswers || this.#divergence !== null) this.#compare({ hasWaitedForAnswers: false });
+  }
+
+  /** Asks for the hashes of this member's present state. Only the members that have applied the same entries answer. */
+  askAll(): void {
+    if (this.isStopped) return;
+    const current = this.#currentReport();
+    this.#comparison.addOwnHash(current);
+    this.#broadcast(current, true);
+  }
+
+  hasReported(member: NodeId, index: LogIndex, since: number): boolean {
+    const last = this.#lastReports.get(member);
+    return last !== undefined && last.index >= index && last.at >= since;
   }
 
   /** Stops this member because its log is not the one of `peer`'s cluster. */

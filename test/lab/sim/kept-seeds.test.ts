@@ -48,6 +48,7 @@ describe('a kept seed', () => {
       const options = generateSimOptions(seed, {
         aged: false,
         littleMemory: false,
+        quietSnapshots: false,
         variesClients: false,
         shortPauses: false,
         ...chosen,

@@ -13,6 +13,8 @@ import {
 } from '../../../src/store/replica/snapshotter.ts';
 
 const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
+/** Time stands still, so writes never pause. */
+const NEVER_QUIET = { now: () => 0 } as never;
 
 /**
  * The indices at which a node takes its snapshots while it applies so many entries, each on its disk at once; up to the entry `busyTo` it
@@ -60,6 +62,7 @@ function takenAt(
   const snapshotter = new Snapshotter({
     ...parts,
     isBusy: () => applied <= busyTo,
+    quiet: NEVER_QUIET,
     appendNoop: () => null,
     send: nothing,
     sendsHistory: () => true,
@@ -162,6 +165,7 @@ describe('snapshots and the log', () => {
       logStore: { compact: later('compact') },
       policy: { entries: 20, ...policy },
       isBusy: () => false,
+      quiet: NEVER_QUIET,
       sendsHistory: () => sendsHistory,
       send: tell,
       accept: tell,
@@ -171,7 +175,7 @@ describe('snapshots and the log', () => {
     const finish = (name: string, ...result: unknown[]): unknown => {
       const { args = [], name: oldest } = pending.shift() ?? {};
       expect(oldest).toBe(name);
-      (args.at(-1) as (...result: unknown[]) => void)(...result);
+      (args.findLast((arg) => typeof arg === 'function') as (...result: unknown[]) => void)(...result);
       return args[0];
     };
     return {

@@ -107,7 +107,7 @@ export const NodeConfig = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      `Log entries between two snapshots. Default: ${LIMITS.snapshotEntries}, more for a large store, and fewer if they change many keys or memory is short.`,
+      `Log entries between two snapshots. Default: ${LIMITS.snapshotEntries}, more for a large store, and fewer if they change many keys, memory is short or heavy writing pauses.`,
     ),
   historyChanges: z
     .int()

@@ -39,13 +39,13 @@ class Folder {
     return new Folder(this.disk.copy()).opened.recovered.snapshot?.machine.compactedBelow;
   }
 
-  take(index = REVISION): SnapshotWithHistory | null {
+  take(index = REVISION, optional: { minFreeBytes: number } | null = null): SnapshotWithHistory | null {
     const store = new AppliedStore();
     while (store.index < index) store.put(['a', `k${store.index}`], 'value');
     const configuration = { voters: [NODE], outgoing: [], learners: [] };
     const head = { last: { index: asLogIndex(index), term: asTerm(1) }, time: asWallClockTime(0), configuration };
     using source = createSnapshotChunkSource(store.machine, 500);
-    return this.#wait<SnapshotWithHistory | null>((done) => this.opened.snapshots.write(head, source, done));
+    return this.#wait<SnapshotWithHistory | null>((done) => this.opened.snapshots.write(head, source, done, optional));
   }
 
   read(snapshot: SentSnapshot, offset: number, count: number): Buffer | null {
@@ -117,6 +117,13 @@ describe.each(WAYS)('a node that %s a snapshot', (_, store) => {
     store(folder);
     expect(reports).toEqual([[error, undefined]]);
   });
+});
+
+it.each(['write', 'rename'])('an optional snapshot is given up if the %s of its history fails', (failing) => {
+  const folder = new Folder();
+  folder.disk.fault = (operation, path) => (operation === failing && path.includes('history') ? new Error('ENOSPC') : null);
+  expect(folder.take(REVISION, { minFreeBytes: 0 })).toBeNull();
+  expect([folder.files, folder.historyStart]).toEqual([[], undefined]);
 });
 
 describe('a history file', () => {
