@@ -4,7 +4,7 @@
  *
  * `Snapshotter` reports each entry to `applied`, and asks `isDue` after each turn. Once writes have paused, this member asks the
  * others for their state hashes. The answers show that they are up and have applied the heavy writes, so that none of them needs
- * the entries that the snapshot replaces. The members then take turns, and the leader is the last.
+ * the entries that the snapshot replaces. Each member then waits for a different time, and the leader for the longest.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
 import type { KvMachine } from '../kv/machine.ts';
@@ -34,6 +34,8 @@ export interface QuietSurroundings {
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 const SECOND_MS = 1_000;
+/** The time of the entries stands still after a leader whose clock was ahead. A second then ends by this member's clock. */
+const LONGEST_SECOND_MS = 1_500;
 const CHECKS_PER_PAUSE = 4;
 /** A start needs three times as long for a write in the log as for a key in a snapshot. Fewer writes would save too little. */
 const MIN_WRITES_PER_KEY = 1 / 16;
@@ -49,8 +51,8 @@ export class QuietTimer {
   readonly #surroundings: QuietSurroundings;
   /** The current second by the time of the entries, which also tells how fast the entries were written that a start applies. */
   #logSecond = 0;
-  /** The same by this member's clock, since the time of the entries stands still after a leader whose clock was ahead. */
-  #ownSecond = 0;
+  /** When that second began by this member's clock; null until the end of the turn. */
+  #secondBeganAt: Millis | null = null;
   #writesInSecond = 0;
   /** The heavy writes since the newest snapshot, and how many of them the snapshot has that is being written. */
   #heavyWrites = 0;
@@ -75,7 +77,7 @@ export class QuietTimer {
   /** Returns whether any of the entry's writes were heavy. */
   applied({ index, time }: LogEntry, writes: number): boolean {
     const second = Math.floor(time / SECOND_MS);
-    if (second !== this.#logSecond) this.#writesInSecond = 0;
+    if (second !== this.#logSecond) this.#beginSecond();
     this.#logSecond = second;
     this.#writesInSecond += writes;
     const heavy = Math.min(writes, this.#writesInSecond - this.#policy.lightWrites);
@@ -89,9 +91,8 @@ export class QuietTimer {
   isDue(machine: Pick<KvMachine, 'dataBytes' | 'size'>): boolean {
     const now = this.#surroundings.now();
     const { heavyWrites, quietMs } = this.#policy;
-    const second = Math.floor(now / SECOND_MS);
-    if (second !== this.#ownSecond) this.#writesInSecond = 0;
-    this.#ownSecond = second;
+    if (now - (this.#secondBeganAt ?? now) >= LONGEST_SECOND_MS) this.#beginSecond();
+    this.#secondBeganAt ??= now;
     const keys = Math.max(machine.size, machine.dataBytes / BYTES_PER_KEY);
     const isWorthTaking = this.#heavyWrites - this.#pinnedWrites >= Math.max(heavyWrites, MIN_WRITES_PER_KEY * keys);
     if (!isWorthTaking || this.#hasNewHeavyWrites || this.#checkAt === NEVER) {
@@ -100,6 +101,11 @@ export class QuietTimer {
       this.#readySince = NEVER;
     }
     return now >= this.#checkAt && this.#check(now, keys);
+  }
+
+  #beginSecond(): void {
+    this.#writesInSecond = 0;
+    this.#secondBeganAt = null;
   }
 
   #check(now: Millis, keys: number): boolean {

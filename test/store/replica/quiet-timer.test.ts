@@ -1,10 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
+import { LIMITS } from '../../../src/base/limits.ts';
 import type { SimClusterOptions } from '../../../src/lab/sim/machine/cluster.ts';
 import { type SimNode, simDeadlineFromNow } from '../../../src/lab/sim/machine/node.ts';
 import { isWorkingOnSnapshot } from '../../../src/lab/sim/snapshot-monitor.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { KvReader } from '../../../src/store/kv/reader.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
+import { QuietTimer } from '../../../src/store/replica/quiet-timer.ts';
 import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
 import { simCluster } from '../../support/sim-cluster.ts';
 
@@ -200,5 +202,27 @@ describe('a snapshot that was begun in a pause', () => {
     await expectNone(1_000);
     await write(BURST);
     await untilAllHaveOne(1_000);
+  });
+});
+
+describe('the count of heavy writes', () => {
+  /** Whether a snapshot waits for a pause after this load. `logTime` gives an entry's time by the member's clock. */
+  function awaitsPause(perSecond: number, seconds: number, logTime: (now: number) => number) {
+    let now = 0;
+    const timer = new QuietTimer(LIMITS, { now: () => now } as never);
+    for (let index = 1; index <= perSecond * seconds; index += 1) {
+      now = (1_000 * index) / perSecond;
+      timer.applied({ index, time: logTime(now) } as never, 1);
+      if (timer.deadline > now) timer.isDue({ size: 0, dataBytes: 0 });
+    }
+    return timer.deadline < Number.POSITIVE_INFINITY;
+  }
+
+  it("does not depend on how the leader's seconds lie to this member's", () => {
+    expect([39, 42].map((seconds) => awaitsPause(700, seconds, (now) => now + 500))).toEqual([false, true]);
+  });
+
+  it('tells light from heavy writing although the time of the entries stands still', () => {
+    expect([awaitsPause(100, 400, () => 1), awaitsPause(700, 42, () => 1)]).toEqual([false, true]);
   });
 });
