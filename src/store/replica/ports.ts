@@ -3,7 +3,7 @@
  * steps of the hot path need no allocation.
  */
 
-import type { LogIndex, Millis, WallClockTime } from '../../base/brand.ts';
+import type { LogIndex, Millis, NodeId, WallClockTime } from '../../base/brand.ts';
 import type { KvMachine } from '../kv/machine.ts';
 import type { SnapshotChunkSource } from '../kv/snapshot.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
@@ -84,6 +84,7 @@ export interface RaftLogStore {
 }
 
 export interface SnapshotPiece {
+  readonly from: NodeId;
   readonly snapshot: SentSnapshot;
   readonly offset: number;
   readonly data: Buffer;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
 import type { SentSnapshot, SnapshotReceiveResult, SnapshotWithHistory } from '../../../../src/store/replica/ports.ts';
@@ -56,7 +56,9 @@ class Folder {
   receive(leader: Folder, snapshot: SentSnapshot, pieceBytes = 300, end = snapshot.sizeBytes): SnapshotReceiveResult['loaded'] {
     for (let offset = 0; offset < end; offset += pieceBytes) {
       const data = leader.read(snapshot, offset, Math.min(pieceBytes, end - offset)) ?? expect.unreachable();
-      const result = this.#wait<SnapshotReceiveResult>((done) => this.opened.snapshots.receive({ snapshot, offset, data }, done));
+      const result = this.#wait<SnapshotReceiveResult>((done) =>
+        this.opened.snapshots.receive({ from: NODE, snapshot, offset, data }, done),
+      );
       if (result?.next !== offset + data.length) return result?.loaded ?? null;
     }
     return null;
@@ -136,6 +138,19 @@ describe('a history file', () => {
     const older = new Folder();
     expect(older.receive(leader, alone)?.machine.compactedBelow).toBe(REVISION);
     expect(older.files.map((path) => older.disk.peek(path))).toEqual([leader.disk.peek(older.files[0] ?? '')]);
+  });
+
+  it("is not continued from another member's, which can differ although it has the same size", () => {
+    const offsetsAfter = (end: number) => {
+      const folder = new Folder();
+      folder.receive(leader, whole, 300, end);
+      const offsets: unknown[] = [];
+      const piece = { from: asNodeId('other'), snapshot: whole, offset: end, data: Buffer.alloc(1) };
+      folder.opened.snapshots.receive(piece, (_, result) => offsets.push(result?.next));
+      folder.disk.run();
+      return offsets;
+    };
+    expect([offsetsAfter(300), offsetsAfter(alone.sizeBytes + 300)]).toEqual([[301], [0]]);
   });
 
   it('can be left out after a part of it was sent', () => {

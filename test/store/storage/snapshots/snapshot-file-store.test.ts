@@ -310,9 +310,12 @@ describe('a snapshot that is received', () => {
     const store = storeOn(to);
     const send = (offset: number, count: number, name = snapshot): SnapshotReceiveResult | Error => {
       let answer: SnapshotReceiveResult | Error = new Error('no answer');
-      store.receive({ snapshot: name, offset, data: Buffer.from(bytes.subarray(offset, offset + count)) }, (error, received) => {
-        answer = error ?? received ?? new Error('nothing');
-      });
+      store.receive(
+        { from: asNodeId('n2'), snapshot: name, offset, data: Buffer.from(bytes.subarray(offset, offset + count)) },
+        (error, received) => {
+          answer = error ?? received ?? new Error('nothing');
+        },
+      );
       to.run();
       return answer;
     };
