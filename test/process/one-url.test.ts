@@ -13,7 +13,7 @@ import { crashNode } from './embedded-nodes.ts';
 import { until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
-const healedCluster = sharedEmbeddedCluster({ electionMs: 500 });
+const healedCluster = sharedEmbeddedCluster();
 let cluster: EmbeddedCluster;
 beforeEach(async () => {
   cluster = await healedCluster();
@@ -58,6 +58,24 @@ it('a client that was given one url continues to write through changes of the le
   expect(count).toBe(CHANGES + 1);
 }, 90_000);
 
+describe('a command with --url', () => {
+  it('transfers the leadership with an admin token, and names that token to a caller with a client token', async () => {
+    const { dir, file } = await findCluster({ home: cluster.home });
+    const leader = await cluster.leader();
+    const to = file.nodes.map(({ id }) => id).find((id) => id !== leader) ?? '';
+    const run = async (role: 'client' | 'admin'): Promise<string> => {
+      const args = ['--url', file.nodes[0]?.url ?? '', '--token-file', clusterFilePaths.token(dir, role), 'transfer', to];
+      const { out, err } = await runCommand(args, environment());
+      return out + err;
+    };
+    expect(await run('client')).toContain('--token-file admin.token');
+    expect(await run('admin')).toContain(`to transfer leadership to ${to}\n${to} is now the leader`);
+    const client = await cluster.client();
+    expect((await client.status(asNodeId(to))).role).toBe('leader');
+  });
+});
+
+// This comes last, since a cluster that was stopped needs a whole election timeout to heal.
 describe('status', () => {
   it('counts all voters, from inside and by one url, with one, two and three of three dead, and after a stop', async () => {
     const { dir, file } = await findCluster({ home: cluster.home });
@@ -76,22 +94,5 @@ describe('status', () => {
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('0/3 up') });
     await stopAllNodes(dir);
     expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('0/3 up') });
-  });
-});
-
-describe('a command with --url', () => {
-  it('transfers the leadership with an admin token, and names that token to a caller with a client token', async () => {
-    const { dir, file } = await findCluster({ home: cluster.home });
-    const leader = await cluster.leader();
-    const to = file.nodes.map(({ id }) => id).find((id) => id !== leader) ?? '';
-    const run = async (role: 'client' | 'admin'): Promise<string> => {
-      const args = ['--url', file.nodes[0]?.url ?? '', '--token-file', clusterFilePaths.token(dir, role), 'transfer', to];
-      const { out, err } = await runCommand(args, environment());
-      return out + err;
-    };
-    expect(await run('client')).toContain('--token-file admin.token');
-    expect(await run('admin')).toContain(`to transfer leadership to ${to}\n${to} is now the leader`);
-    const client = await cluster.client();
-    expect((await client.status(asNodeId(to))).role).toBe('leader');
   });
 });
