@@ -231,7 +231,7 @@ async function explainMissingLeader(
 /** A failed start stops the nodes that it has launched, but `doctor` needs them running to compare their disks. */
 export function explainHalts(dir: string, statuses: readonly MemberStatus[], launched: readonly string[]): string {
   const halts = statuses.flatMap(({ halted }) => halted?.detail ?? []);
-  if (halts.length === 0) return '';
+  if (halts.length === 0 && !statuses.some(({ repairing }) => repairing)) return '';
   const commands = [...(launched.length === 0 ? [] : [`fault restart ${launched.join(',')}`]), 'doctor'];
   const steps = commands.map((command) => `  ${cliCommandForCluster(dir, command)}`);
   return [...halts, 'To compare the disks and see the choices, run:', ...steps].map((line) => `\n  ${line}`).join('');

@@ -127,3 +127,10 @@ it('names the halted nodes of a failed start, and advises restarting only those 
   expect(explainHalts('/clusters/demo', statuses, [])).not.toContain('restart');
   expect(explainHalts('/clusters/demo', [fakeStatus(n2)], ['n2'])).toBe('');
 });
+
+it('leads to doctor after a start that failed because nodes have lost entries', () => {
+  const statuses = [fakeStatus(n1, { repairing: true }), fakeStatus(n2, { repairing: true })];
+  expect(explainHalts('/clusters/demo', statuses, ['n1', 'n2'])).toMatch(
+    /see the choices.*fault restart n1,n2 --cluster demo.*doctor --cluster demo/s,
+  );
+});
