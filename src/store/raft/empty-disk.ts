@@ -167,8 +167,8 @@ export class EmptyDisk {
       else this.#reportReason();
       return;
     }
-    this.#lookForEntries();
     if (this.#isConfirmed) return;
+    this.#lookForEntries();
     if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {
       const highest = Math.max(...hellos.answers.map(({ term }) => term));
       if (this.#hasSeenNoEntries && highest <= origin.term) this.#isConfirmed = true;
@@ -235,10 +235,10 @@ export class EmptyDisk {
    * answers. But if the same processes had none in two successive hello rounds, none of them had any when the second one began.
    */
   #lookForEntries(): void {
-    const { hellos, log, origin } = this.#state;
+    const { hellos, origin } = this.#state;
     const { answers } = hellos;
-    // If the cluster has changed its members, there was a log entry for it.
-    if (log.lastIndex > origin.index || answers.some(({ lastIndex, members }) => lastIndex > origin.index || members !== null)) {
+    // A change of the members needed a log entry. A log under repair may have had entries, even if the damage has left none.
+    if (answers.some(({ disk, lastIndex, members }) => lastIndex > origin.index || members !== null || disk === 'repairing')) {
       this.#processesWithoutEntries = null;
       return;
     }

@@ -195,4 +195,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
     ],
     caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
   },
+  {
+    name: 'damaged-cluster-taken-for-new',
+    title: 'A cluster is taken for new when damage has left no member with an entry',
+    source: 'our own rule',
+    edits: [{ file: 'store/raft/empty-disk.ts', find: " || disk === 'repairing'", replace: '' }],
+    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a cluster in which damage has left no entry' },
+  },
 ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
+import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import type { RaftMessage } from '../../../src/store/raft/messages.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
@@ -165,5 +165,38 @@ describe('a node with an empty disk', () => {
     cluster.start(N2);
     runUntil(cluster, () => cluster.leader() !== null && !cluster.status(N2).repairing);
     expect(cluster.status(N2).commitIndex).toBeGreaterThanOrEqual(5);
+  });
+});
+
+describe('a cluster in which damage has left no entry', () => {
+  it.each([
+    { damaged: [N1, N2, N3], lost: [] },
+    { damaged: [N1, N2], lost: [N3] },
+    { damaged: [N1], lost: [N2, N3] },
+  ])('halts instead of starting empty, with the logs of $damaged damaged and the disks of $lost lost', ({ damaged, lost }) => {
+    const cluster = working();
+    lose(cluster, ...lost);
+    for (const id of damaged) {
+      cluster.crash(id);
+      cluster.node(id).disk.damage(asLogIndex(1));
+    }
+    // The second start finds no damage any more.
+    for (let start = 1; start <= 2; start += 1) {
+      cluster.startAll();
+      run(cluster, 5_000);
+      for (const id of [N1, N2, N3]) {
+        expect(cluster.status(id)).toMatchObject({ leader: null, repairing: true, lastIndex: 0 });
+        cluster.crash(id);
+      }
+    }
+  });
+
+  it('elects its first leader if the damaged log is the only one, and the other disks are whole', () => {
+    const cluster = new CoreCluster({ ids: ['n1', 'n2', 'n3'], hellos: true });
+    for (const id of [N1, N2, N3]) cluster.node(id).disk.hardState = { term: asTerm(1), votedFor: id, repairFrom: null };
+    cluster.node(N1).disk.damage(asLogIndex(1));
+    cluster.startAll();
+    runUntil(cluster, () => cluster.leader() !== null && !cluster.status(N1).repairing);
+    expect(cluster.status(N1).commitIndex).toBe(1);
   });
 });

@@ -350,11 +350,14 @@ export class SimCluster {
     });
   }
 
-  /** Whether acknowledged entries may be lost: a majority has new disks, but another node has entries. */
+  /** Whether acknowledged entries may be lost: a majority has new disks, but another node has entries or repairs its log. */
   mayHaveLostEntries(): boolean {
     const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
-    return waiting.length > statuses.length / 2 && statuses.some((status) => (status?.lastIndex ?? 0) > 0);
+    const hadEntries = statuses.some(
+      (status) => status !== undefined && (status.lastIndex > 0 || (status.repairing && status.waitsFor === undefined)),
+    );
+    return waiting.length > statuses.length / 2 && hadEntries;
   }
 
   nodeSummaries(): readonly unknown[] {
