@@ -166,6 +166,17 @@ describe('symptoms', () => {
     expect(finding?.fix).toMatch(/mount its data volume.*if the cluster is not new: restore a backup/);
   });
 
+  it('do not take a cluster for new if a damaged log is left beside the empty disks', () => {
+    const damaged = { repairing: true, role: 'follower', lastIndex: asLogIndex(0), leader: null, version: '0.10.0' } as const;
+    const status = ['n2', 'n3'].reduce(
+      (sofar, id) => withNode(sofar, id, {}, { ...damaged, waitsFor: 'most disks are empty' }),
+      withNode(onMachines(3), 'n1', {}, damaged),
+    );
+    const [finding] = examine({ ...status, leader: null });
+    expect(finding?.text).toContain('n1, n2 and n3 lost entries');
+    expect(finding?.fix).toContain('raftkv-tui restore FILE --live');
+  });
+
   it('advise mounting the volumes of empty disks before a recovery, which may lose writes', () => {
     const empty = { repairing: true, role: 'follower', lastIndex: asLogIndex(0), leader: null } as const;
     const status = ['n1', 'n2'].reduce((sofar, id) => withNode(sofar, id, {}, empty), onMachines(3));

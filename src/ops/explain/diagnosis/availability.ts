@@ -193,7 +193,8 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const intact = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
   const allReport = reporting.length === cluster.nodes.length;
-  const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0);
+  const hasDamagedLog = ({ status }: ReportingNode): boolean => status.repairing && status.waitsFor === undefined;
+  const hasHalted = allReport && reporting.some((node) => node.status.lastIndex > 0 || hasDamagedLog(node));
   if (waitsFor !== undefined && allReport && !hasHalted) {
     const firstSteps = [...mountMissingVolumes(cluster), { ...byHand('restore a backup'), when: 'if the cluster is not new' }];
     return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };
