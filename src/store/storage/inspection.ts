@@ -48,7 +48,7 @@ export interface DataDirectoryInspection {
   /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
   readonly tornBytes: number;
   readonly damage: readonly StorageDamage[];
-  /** False if log entries or the vote are lost. Other damage loses no data. */
+  /** False if `damage` has cost log entries or the vote. A loss that an earlier start has found shows in `hardState.repairFrom`. */
   readonly isWhole: boolean;
 }
 
@@ -144,7 +144,7 @@ function summarize(
     last,
     commitIndex,
     configuration: configurationOf(newest?.snapshot ?? null, entries),
-    isWhole: plan.damage === null && plan.newest.hardState.repairFrom === null,
+    isWhole: plan.damage === null,
     tornBytes: torn === null || damage !== null ? 0 : torn.to - torn.from,
     damage: [
       ...copies.flatMap(({ problem }) => (problem === null ? [] : [problem])),

@@ -32,13 +32,13 @@ export interface FolderPlan extends RecoveryPlan {
 }
 
 /**
- * `members` are the original members. Throws a ClusterError if a node is running, if no disk survived, if two disks conflict, or
- * if a majority survived.
+ * `members` are the original members, and only a local cluster has `clusterFlags`. Throws a ClusterError if a node is running, if
+ * no disk survived, if two disks conflict, or if a majority survived.
  */
 export async function planFromFolders(
   dirs: ReadonlyMap<string, string>,
   members: readonly string[],
-  clusterFlags: TypedFlags = {},
+  clusterFlags?: TypedFlags,
 ): Promise<FolderPlan> {
   const nodes: SurvivingNodeData[] = [];
   const disks: DiskFacts[] = [];
@@ -52,11 +52,18 @@ export async function planFromFolders(
   const { best } = plan;
   if (best === null) {
     const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`\n  ${problem}`]));
-    throw new ClusterError(
-      `No disk has any data left. Restore a backup: ${formatLine('argv', 'restore FILE', [], clusterFlags)}${problems.join('')}`,
-    );
+    throw new ClusterError(`No disk has any data left. ${adviseWithoutData(members.length, clusterFlags)}${problems.join('')}`);
   }
   return { ...plan, best, nodes, source: await readStoppedNodeData(dirs.get(best.id) ?? '') };
+}
+
+function adviseWithoutData(nodeCount: number, clusterFlags: TypedFlags | undefined): string {
+  if (clusterFlags === undefined) return `Restore a backup: ${formatLine('argv', 'restore FILE')}`;
+  return [
+    `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], clusterFlags)}`,
+    `Without a backup, delete the cluster before you start a new one: ${formatLine('argv', 'rm', [], clusterFlags)}`,
+    "Both commands delete any damaged files in the nodes' data/quarantine, so copy those first if you want to examine them.",
+  ].join('\n');
 }
 
 function planOrRefuse(disks: readonly DiskFacts[]): RecoveryPlan {
@@ -76,7 +83,9 @@ async function readFolder(
 ): Promise<{ readonly remains: SurvivingNodeData; readonly facts: DiskFacts | null }> {
   try {
     const found = await readStoppedNodeData(dir);
-    const { disk, life, problem } = readCondition(found);
+    const { disk: files, life, problem } = readCondition(found);
+    // A log under repair has intact files, but lacks entries that its node has acknowledged.
+    const disk = files === 'whole' && found.hardState?.repairFrom != null ? 'damaged' : files;
     const facts: DiskFacts = {
       id: asNodeId(id),
       configuredId: found.owner.clusterId,
@@ -94,7 +103,7 @@ async function readFolder(
   }
 }
 
-/** What the node would report about its disk if it ran. */
+/** Judges the files of a folder, and what its node has noted about them. */
 export function readCondition({
   dir,
   isWhole,

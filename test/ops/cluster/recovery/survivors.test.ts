@@ -12,7 +12,7 @@ import { planFromFolders, replayLog } from '../../../../src/ops/cluster/recovery
 import { encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
-import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
+import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from './written-node.ts';
 
 let home = '';
 beforeEach(() => {
@@ -109,6 +109,22 @@ describe('the plan of a recovery', () => {
     damage(file, whole.indexOf('k3'));
     const planned = await planFromFolders(dirsOf(3), ['n1', 'n2', 'n3']);
     expect([planned.nodes[0]?.state, planned.best.last.index, losesNothing(planned)]).toEqual(['damaged', 2, false]);
+  });
+
+  it('still counts a node as damaged after a start has cut off the damage', async () => {
+    await plan(5, { n1: [1, 1, 1, 1, 1, 1], n2: [1, 1, 1] });
+    const [segment = ''] = readdirSync(join(home, 'n1', 'wal'));
+    const file = join(home, 'n1', 'wal', segment);
+    damage(file, readFileSync(file).indexOf('k3'));
+    await startAndStopNode(join(home, 'n1'), 'n1');
+    const planned = await plan(3, {});
+    expect([planned.nodes.map(({ state }) => state), losesNothing(planned)]).toEqual([['damaged', 'whole', 'lost'], false]);
+  });
+
+  it('advises a local cluster without any data to restore a backup with as many nodes, or to begin again', async () => {
+    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], { cluster: 'demo' })).rejects.toThrow(
+      /restore FILE 3 --cluster demo\n.*rm --cluster demo\n.*quarantine/,
+    );
   });
 });
 

@@ -18,14 +18,23 @@ export const entriesOf = (terms: readonly number[]): readonly LogEntry[] =>
     data: encodeKvCommand({ type: 'put', key: `k${i + 1}`, value: `of term ${term}`, request: null }),
   }));
 
-/** A log whose entries have these terms; the first half is known to be committed. */
-export async function writeNode(dir: string, id: string, terms: readonly number[], entries = entriesOf(terms)): Promise<void> {
-  mkdirSync(dir, { recursive: true, mode: 0o700 });
-  const { store } = await new Promise<OpenedRaftLogStore>((resolve, reject) => {
-    openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: CLUSTER_ID, nodeId: asNodeId(id) }, (error, opened) =>
+const openNode = (dir: string, id: string): Promise<OpenedRaftLogStore> =>
+  new Promise((resolve, reject) => {
+    openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: CLUSTER_ID, nodeId: asNodeId(id), alone: false }, (error, opened) =>
       error === null ? resolve(opened) : reject(error),
     );
   });
+
+/** Changes the folder as a start does. A damaged log is cut off, and its repair begins. */
+export async function startAndStopNode(dir: string, id: string): Promise<void> {
+  const { store } = await openNode(dir, id);
+  await new Promise<void>((resolve) => store.close(() => resolve()));
+}
+
+/** A log whose entries have these terms; the first half is known to be committed. */
+export async function writeNode(dir: string, id: string, terms: readonly number[], entries = entriesOf(terms)): Promise<void> {
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
+  const { store } = await openNode(dir, id);
   const hardState = { term: asTerm(terms.at(-1) ?? 0), votedFor: null, repairFrom: null };
   for (const entry of entries) {
     const commit = asLogIndex(Math.min(entry.index - 1, Math.floor(terms.length / 2)));
