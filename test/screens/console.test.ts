@@ -190,7 +190,7 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
 }
 
 describe('the console on a running cluster', () => {
-  const healedCluster = sharedEmbeddedCluster({ electionMs: 500 });
+  const healedCluster = sharedEmbeddedCluster();
   let cluster: EmbeddedCluster;
   const open = (...options: OpenOptions) => openScreen(cluster.home, ...options);
   beforeEach(async () => {
