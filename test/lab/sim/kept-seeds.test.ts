@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { type ScheduledSimFault, SIM_FAULT_KINDS } from '../../../src/lab/sim/faults/faults.ts';
 import { generateSimOptions, type SimOptionOverrides } from '../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../src/lab/sim/run.ts';
-import { searchCases, searchSample } from '../../support/search-size.ts';
+import { RUNS_LONG_SEARCHES, searchCases, searchSample } from '../../support/search-size.ts';
 
 interface KeptSeed {
   readonly seed: number;
@@ -40,8 +40,8 @@ describe('a kept seed', () => {
     for (const { kind } of kept.schedule ?? []) expect(SIM_FAULT_KINDS).toContain(kind);
   });
 
-  it.each(searchCases(FILES, searchSample(SHRUNK_FILES.slice(1), 3)))(
-    '%s violates no invariant, with its few faults and, in a full search, with all that the seed draws',
+  it.each(RUNS_LONG_SEARCHES ? FILES : searchCases(SHRUNK_FILES, searchSample(SHRUNK_FILES.slice(1), 3)))(
+    '%s violates no invariant, with its few faults and, in a long search, with all that the seed draws',
     async (file) => {
       const { seed, overrides, schedule } = read(file);
       const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
@@ -54,7 +54,7 @@ describe('a kept seed', () => {
         ...chosen,
       });
       const shrunk = schedule === null ? [] : [{ options, schedule }];
-      for (const setting of searchCases([...shrunk, { options }], shrunk)) {
+      for (const setting of RUNS_LONG_SEARCHES ? [...shrunk, { options }] : shrunk) {
         const { failure, figures } = await simulateCluster(setting);
         expect(failure).toBeNull();
         expect(figures.historyChecked).toBe(true);
