@@ -4,7 +4,8 @@
  * takes a millisecond a step can be measured at a million keys too.
  */
 import { writeFileSync } from 'node:fs';
-import { formatNanoseconds, type MeanTimes, measureStructure, sampleKeys } from '../../src/lab/lesson/structures/measure.ts';
+import { formatNanoseconds } from '../../src/base/text/measured-time.ts';
+import { type MeanTimes, measureStructure, sampleKeys } from '../../src/lab/lesson/structures/measure.ts';
 import type { StructureAdapter } from '../../src/lab/lesson/structures/structure.ts';
 import { argumentsOf } from '../arguments.ts';
 import { STRUCTURES } from './structures.ts';

@@ -38,28 +38,3 @@ export function formatDuration(ms: number): string {
   if (ms > 0 && ms % 1_000 === 0) return `${ms / 1_000}s`;
   return `${ms}ms`;
 }
-
-/** Formats a measured time for display: `0.4 ms`, `41 ms`, `1.24 s`, `2m 05s`. */
-export function formatElapsedTime(ms: number): string {
-  if (ms < 10) return `${ms.toFixed(1)} ms`;
-  if (ms < 1_000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${(ms / 1_000).toFixed(2)} s`;
-  return formatAge(Math.round(ms / 1_000) * 1_000);
-}
-
-/** Formats the time since an event: `14s`, `3m 05s`, `2h 10m`, `4d 3h`. */
-export function formatAge(ms: number): string {
-  const seconds = Math.max(0, Math.floor(ms / 1_000));
-  if (seconds < 60) return `${seconds}s`;
-  const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return `${minutes}m ${String(seconds % 60).padStart(2, '0')}s`;
-  const hours = Math.floor(minutes / 60);
-  if (hours < 24) return `${hours}h ${String(minutes % 60).padStart(2, '0')}m`;
-  return `${Math.floor(hours / 24)}d ${hours % 24}h`;
-}
-
-/** Formats a measured duration: `<1ms`, `2ms`, `1.2s`. */
-export function formatDurationMs(ms: number): string {
-  if (ms < 1) return '<1ms';
-  return ms < 1_000 ? `${Math.round(ms)}ms` : `${(ms / 1_000).toFixed(1)}s`;
-}

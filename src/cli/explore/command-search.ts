@@ -1,4 +1,4 @@
-import { formatAge } from '../../base/text/duration.ts';
+import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
 import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, HOLD_KINDS } from '../../lab/explore/faults.ts';

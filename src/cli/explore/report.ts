@@ -2,7 +2,8 @@
 import { findOwnCommand, isExecutable } from '../../base/package-files.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForPosixShell } from '../../base/text/quote.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { listPlaces, type Mark, type PlaceCoverage } from '../../lab/explore/coverage.ts';
@@ -46,7 +47,7 @@ export function formatRequests({ requests }: TrialResult): readonly string[] {
   const struck = requests.flatMap(({ faults }, at) => (faults.length > 0 ? at : []));
   const shown = requests.filter((_, at) => struck.some((other) => Math.abs(at - other) <= SHOWN_REQUESTS));
   const rows = shown.map(({ atMs, connection, faults, text }) => [
-    formatElapsedTime(atMs),
+    formatPreciseTime(atMs),
     String(connection),
     [text.replace(/ by anonymous$/, ''), ...faults].join(': '),
   ]);

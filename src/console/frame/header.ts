@@ -1,7 +1,7 @@
 /** The first row: a summary of the cluster. */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatAge } from '../../base/text/duration.ts';
+import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { formatLeader, formatUnknownCount } from '../../ops/commands/status-report.ts';
 import { isServing } from '../../ops/explain/connectivity.ts';

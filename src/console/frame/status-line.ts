@@ -1,7 +1,7 @@
 /** The row above the footer. In order of priority, it shows a prompt, the latest notice or the cluster's health. */
 
 import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatAge } from '../../base/text/duration.ts';
+import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../base/text/wording.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
 import { dim, fitRow, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';

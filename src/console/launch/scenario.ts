@@ -1,7 +1,7 @@
 /** `scenario`: plays scenarios in a simulator with virtual time, or on real processes. */
 import { writeFileSync } from 'node:fs';
 import { isExecutable } from '../../base/package-files.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import {
   isScenarioPath,
@@ -147,7 +147,7 @@ async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<
 
 function summaryLines({ script, result: { failure }, tookMs }: ScenarioRun): readonly string[] {
   if (failure !== null) return failure.message.split('\n');
-  return [`ok  ${scenarioNameFromPath(script.file)}  ${formatElapsedTime(tookMs)}`];
+  return [`ok  ${scenarioNameFromPath(script.file)}  ${formatPreciseTime(tookMs)}`];
 }
 
 function runJson({ script, result: { failure }, tookMs }: ScenarioRun): object {

@@ -3,7 +3,7 @@ import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { USER_SHELL } from '../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -155,7 +155,7 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   const nodes = problems.length === 0 ? formatCountWithNoun(count, 'node') : `${count - problems.length} of ${count} nodes serve`;
   const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';
   const lines = [
-    `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatElapsedTime(tookMs)}`,
+    `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatPreciseTime(tookMs)}`,
     ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
     `  put:    ${advise('put hello world')}`,
     `  watch:  ${advise('attach')}`,

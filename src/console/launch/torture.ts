@@ -5,7 +5,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -171,7 +171,7 @@ function progressLine(progress: TortureProgress): string {
     `${leaderChanges} leader changes`,
     `${judged} histories checked`,
     violations.length > 0 ? `VIOLATED: ${violations[0]}` : '',
-    `${formatElapsedTime(Math.round(leftMs / 1_000) * 1_000)} left`,
+    `${formatPreciseTime(Math.round(leftMs / 1_000) * 1_000)} left`,
   ];
   return parts.filter((part) => part !== '').join('  ');
 }

@@ -1,7 +1,7 @@
 /** Computes the state of the network link from one node to another. Every view reads it, and none the nodes' own reports. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { formatDurationMs } from '../../base/text/duration.ts';
+import { formatCompactTime } from '../../base/text/measured-time.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { computeConnectivity } from '../../ops/explain/connectivity.ts';
 import { foreignEngineOf } from '../../ops/explain/diagnosis/foreign-engine.ts';
@@ -32,7 +32,7 @@ export const nameLinkState = (state: LinkState): string => LINK_WORDS[state].rep
 export const hasMeanRoundTrips = (status: ClusterStatus): boolean => foreignEngineOf(status) !== null;
 
 export const describeRoundTrip = (status: ClusterStatus, rttMs: number): string =>
-  `round trip ${formatDurationMs(rttMs)}${hasMeanRoundTrips(status) ? ' (long-term mean)' : ''}`;
+  `round trip ${formatCompactTime(rttMs)}${hasMeanRoundTrips(status) ? ' (long-term mean)' : ''}`;
 
 export interface LinkSummary {
   readonly state: LinkState;

@@ -2,8 +2,9 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
+import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ActiveFault, ClusterEvent } from '../../ops/cluster/driver.ts';
-import { formatTimeBetween, isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
+import { isRaftEventOfType } from '../../ops/explain/explanation-context.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
 import { actionTypeOf } from '../../ops/explain/node-texts.ts';
 import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
@@ -182,7 +183,7 @@ function electedText({ prediction, elected, end }: Observation): string {
   const [first, ...others] = elected;
   if (first === undefined) return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
   const more = others.length === 0 ? '' : `, then ${others.length} more`;
-  return `${first.node} leads term ${first.term} after ${formatTimeBetween(since, first.at)}${more}`;
+  return `${first.node} leads term ${first.term} after ${formatRoundedTime(first.at - since)}${more}`;
 }
 
 function commitsText(seen: Observation): string {
@@ -204,7 +205,7 @@ function commitsText(seen: Observation): string {
   }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
   const gap = longestGap(grown, since);
-  return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatTimeBetween(0, gap)}`;
+  return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatRoundedTime(gap)}`;
 }
 
 function longestGap(grown: readonly number[], since: number): number {

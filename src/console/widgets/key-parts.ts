@@ -2,7 +2,7 @@
 
 import { diffArrays } from 'diff';
 import { clamp } from '../../base/numbers.ts';
-import { formatAge } from '../../base/text/duration.ts';
+import { formatAge } from '../../base/text/measured-time.ts';
 import { summarizeValue, valueRows } from '../drawing/json-rows.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';

@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { clamp } from '../../base/numbers.ts';
 import { measureTextWidth } from '../../base/text/cell-width.ts';
-import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatAge, formatCompactTime } from '../../base/text/measured-time.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
@@ -241,7 +241,7 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   if (status.leader === null) return textRow('no leader', 'dim');
   const rttMs = roundTrips && linksOf({ status: cluster, roundTrips }).get(`${status.leader}>${id}`)?.rttMs;
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
-  const timed = rttMs == null ? [] : [`${leader} ${formatDurationMs(rttMs).padStart(width - leader.length - 1)}`];
+  const timed = rttMs == null ? [] : [`${leader} ${formatCompactTime(rttMs).padStart(width - leader.length - 1)}`];
   return renderPhrase({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
 }
 

@@ -3,7 +3,7 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatAge, formatCompactTime } from '../../base/text/measured-time.ts';
 import { formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import { isDiskStalled, isReporting } from '../../ops/explain/diagnosis/reports.ts';
@@ -49,11 +49,11 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
       ['sessions', formatWithCommas(status.sessions)],
     ]),
     labelled([
-      [' fsync p50', measured(formatDurationMs(status.sync.p50Ms))],
-      ['p99', measured(formatDurationMs(status.sync.p99Ms))],
+      [' fsync p50', measured(formatCompactTime(status.sync.p50Ms))],
+      ['p99', measured(formatCompactTime(status.sync.p99Ms))],
       isReporting(node) && isDiskStalled(node)
         ? ['a write has waited', formatAge(status.diskWaitMs ?? 0)]
-        : ['worst', measured(formatDurationMs(status.sync.maxMs))],
+        : ['worst', measured(formatCompactTime(status.sync.maxMs))],
     ]),
     labelled([
       [' memory', measured(formatByteSize(roundedTo(status.memoryBytes, 4_194_304)))],

@@ -1,7 +1,7 @@
 /** What the plots show: figures of the whole cluster, and figures of each node. */
 
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { formatAge, formatDurationMs } from '../../base/text/duration.ts';
+import { formatAge, formatCompactTime } from '../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { MetricsHistory, MetricsSample } from '../state/metrics.ts';
@@ -36,7 +36,7 @@ export const REACTION_TIME: NodePlot = {
   title: 'REACTION TIME',
   figure: 'loopMs',
   about: 'event loop delay',
-  text: formatDurationMs,
+  text: formatCompactTime,
   least: 100,
   high: 100,
 };
@@ -46,7 +46,7 @@ export const NODE_PLOTS: readonly NodePlot[] = [
     title: 'DISK SYNC TIME',
     figure: 'syncMs',
     about: 'longest sync',
-    text: formatDurationMs,
+    text: formatCompactTime,
     least: 50,
     high: 50,
     none: 'no recent syncs',
@@ -63,7 +63,7 @@ const COMMIT_TIME: Plot = {
   title: 'COMMIT TIME',
   isEstimate: true,
   pick: ({ commitMs }) => commitMs,
-  text: formatDurationMs,
+  text: formatCompactTime,
   least: 10,
   high: 100,
   none: 'no recent writes',

@@ -4,7 +4,7 @@
  */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import type { TortureProgress, TortureRunOutcome, TortureRunState, TortureVerdict } from '../../lab/torture/progress.ts';
 import { labelled, panelTitle } from '../drawing/panel.ts';
@@ -51,7 +51,7 @@ function renderRemark(progress: TortureProgress | null, end: TortureRunOutcome |
 
 function leftText(ms: number): string {
   const seconds = Math.ceil(ms / 1_000);
-  return ms <= 0 ? 'time is up' : `${seconds < 60 ? `${seconds} s` : formatElapsedTime(seconds * 1_000)} left`;
+  return ms <= 0 ? 'time is up' : `${seconds < 60 ? `${seconds} s` : formatPreciseTime(seconds * 1_000)} left`;
 }
 
 function renderCounts(progress: TortureProgress): readonly Row[] {

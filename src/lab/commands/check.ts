@@ -4,7 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { isUtf8Locale } from '../../base/platform.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
@@ -135,7 +135,7 @@ function summaryLines(report: LinearizabilityReport, stats: Statistics, budget: 
     `${formatCountWithNoun(stats.operations, 'operation')} of ${formatCountWithNoun(stats.processes, 'process', 'processes')} on ${formatCountWithNoun(stats.keys, 'key')}${
       asides.length > 0 ? `, including ${asides.join(', ')}` : ''
     }`,
-    `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatElapsedTime(stats.seconds * 1_000)}`,
+    `${formatCountWithNoun(report.groups, 'group')} of keys, ${formatCountWithNoun(report.states, 'state')} searched; ${formatCountWithNoun(report.revisions, 'operation')} replayed by revision; ${formatPreciseTime(stats.seconds * 1_000)}`,
   ];
 }
 

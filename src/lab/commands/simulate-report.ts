@@ -1,7 +1,7 @@
 /** The report of `simulate`, as lines of text and as JSON. */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../sim/faults/faults.ts';
 import { MIN_SEEDS_FOR_WINDOWS, sumWindowCounts, WINDOWS, type Window, type WindowCounts } from '../sim/faults/windows.ts';
@@ -126,7 +126,7 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
   const [only] = results;
   const rows: [string, string][] = [
     ['seeds', describeSeeds(totals)],
-    ['virtual time', `${formatElapsedTime(totals.virtualMs)} in ${formatElapsedTime(totals.elapsedMs)}${describeJobs(totals)}`],
+    ['virtual time', `${formatPreciseTime(totals.virtualMs)} in ${formatPreciseTime(totals.elapsedMs)}${describeJobs(totals)}`],
     [
       'operations',
       `${formatWithCommas(totals.ok)} ok, ${formatWithCommas(totals.failed)} refused, ${formatWithCommas(totals.unknown)} unknown; ${formatWithCommas(totals.committed)} entries committed`,

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { clamp } from '../../base/numbers.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
@@ -184,7 +184,7 @@ export class DebugSession implements ClusterDebugger {
         return '';
       case 'speed':
         this.#speed = request.speed;
-        return `Speed ${request.speed}x: a virtual second takes at least ${formatElapsedTime(1_000 / request.speed)}.`;
+        return `Speed ${request.speed}x: a virtual second takes at least ${formatPreciseTime(1_000 / request.speed)}.`;
       case 'flight': {
         const flights = timeline.run.env.flights.list();
         const flight = flights.find(({ id }) => id === request.id);
@@ -331,7 +331,7 @@ export class DebugSession implements ClusterDebugger {
     this.#leave();
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS)))
       return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
-    return run.step === step ? `Already true: ${text}.` : `After ${formatElapsedTime(env.now - from)}: ${text}.`;
+    return run.step === step ? `Already true: ${text}.` : `After ${formatPreciseTime(env.now - from)}: ${text}.`;
   }
 
   async #save(file: string | null): Promise<string> {

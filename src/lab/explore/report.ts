@@ -1,7 +1,8 @@
 /** The text of a failed search. */
 import { escapeForTerminal } from '../../base/safe.ts';
 import { alignTextColumns } from '../../base/text/columns.ts';
-import { formatDuration, formatElapsedTime } from '../../base/text/duration.ts';
+import { formatDuration } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { type RunFailure, type RunResult, TEST } from './explore-run.ts';
 import { FAULT_MARK, HOLD_KINDS } from './faults.ts';
@@ -104,7 +105,7 @@ export function selectRows(rows: readonly Row[]): readonly Row[] {
 
 /** The cells of each line of a row. A long call or result continues on the next lines. */
 function cellsOf({ atMs, program, call, text, result, site }: Row): readonly (readonly string[])[] {
-  const start = [formatElapsedTime(atMs), `${program}${call === null ? '' : `#${call}`}`];
+  const start = [formatPreciseTime(atMs), `${program}${call === null ? '' : `#${call}`}`];
   // Sentences do not widen the columns of the calls.
   if (result === null) return [[...start, '', '', '']];
   const wrap = (cell: string): readonly string[] => escapeForTerminal(cell).match(CELL_LINE) ?? [''];
@@ -154,7 +155,7 @@ export function describeDifference(first: readonly Row[], second: readonly Row[]
   const describe = (row: Row | undefined): string =>
     row === undefined
       ? 'nothing more'
-      : `${describeRow(row)}, at ${formatElapsedTime(row.atMs)}  ${sourceLineOf(row.site)}`.trimEnd();
+      : `${describeRow(row)}, at ${formatPreciseTime(row.atMs)}  ${sourceLineOf(row.site)}`.trimEnd();
   const differs = (row: Row, other: Row | undefined): boolean =>
     row.atMs !== other?.atMs || row.input !== other.input || describeRow(row) !== describeRow(other);
   const found = first.findIndex((row, at) => differs(row, second[at]));

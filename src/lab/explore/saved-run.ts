@@ -6,7 +6,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { NODES } from './explore-run.ts';
 import type { Journal } from './journal.ts';
 import { describeRow, selectRows } from './report.ts';
@@ -22,7 +22,7 @@ export function formatSavedRun({ commands, rows }: Journal, verdict: string): st
   const linesBefore = (at: number): readonly string[] => (commandsBefore.get(at) ?? []).map(({ line }) => line);
   const story = rows.flatMap((row, at) => {
     const place = sourceLineOf(row.site);
-    const text = `${formatElapsedTime(row.atMs)}: ${row.isFault ? 'FAULT: ' : ''}${describeRow(row)}${place && ` (${place})`}`;
+    const text = `${formatPreciseTime(row.atMs)}: ${row.isFault ? 'FAULT: ' : ''}${describeRow(row)}${place && ` (${place})`}`;
     return [...linesBefore(at), ...(shown.has(row) ? [say(text)] : [])];
   });
   const cut = commands.length > MAX_COMMANDS ? [say(`Only the first ${MAX_COMMANDS} changes were repeated.`)] : [];

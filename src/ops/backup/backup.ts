@@ -8,7 +8,7 @@ import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { KvClient } from '../../client/kv-client.ts';
@@ -58,7 +58,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
     const { kv, dialect, snapshots } = driver;
     const made = await writeBackup(invocation, { kv, dialect, snapshots, target, revision, from, signal: interrupt.signal });
     const seconds = (performance.now() - startedAt) / 1_000;
-    const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatElapsedTime(seconds * 1_000)}`)}`;
+    const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatPreciseTime(seconds * 1_000)}`)}`;
     const json = {
       file: path,
       ...toJson(made),

@@ -2,7 +2,7 @@
 
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { SnapshotPart } from '../cluster/driver.ts';
@@ -38,7 +38,7 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
     const target = await openExportTarget(path, io, interrupt.signal);
     const { node, bytes, mayBeStale } = await write(driver.snapshots.stream(interrupt.signal), target, progress);
     const elapsedMs = performance.now() - startedAt;
-    const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatElapsedTime(elapsedMs)}`;
+    const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatPreciseTime(elapsedMs)}`;
     const lines = [`${summary} to ${path}`, `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`];
     if (mayBeStale) io.err.write(`${node} has no leader: other members may have newer data\n`);
     if (!toOutput)

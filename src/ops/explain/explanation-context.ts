@@ -1,7 +1,7 @@
 /** The data that explanations are based on: a cluster status and the events recorded until then. */
 import type { NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
-import { formatAge } from '../../base/text/duration.ts';
+import { formatAge } from '../../base/text/measured-time.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
@@ -58,13 +58,6 @@ export function formatFaultList(faults: readonly ActiveFault[]): string {
 /** Formats the time of an event and its age: `at 12:04:31.220, 14s ago`. */
 export function formatEventTime({ wall }: ExplanationContext, time: number): string {
   return `at ${formatPastTime(time, wall)}, ${wall - time < 1_000 ? 'just now' : `${formatAge(wall - time)} ago`}`;
-}
-
-/** Formats the time between two events: `96 ms`, `2.4 s`, `3m 05s`. */
-export function formatTimeBetween(earlier: number, later: number): string {
-  const ms = Math.max(0, Math.round(later - earlier));
-  if (ms < 1_000) return `${ms} ms`;
-  return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatAge(ms);
 }
 
 export interface LastFailure {

@@ -2,6 +2,7 @@
 
 import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason } from '../../base/text/election-reason.ts';
+import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
@@ -11,7 +12,6 @@ import {
   type ExplanationContext,
   findNewestRaftEvent,
   formatEventTime,
-  formatTimeBetween,
   isRaftEventOfType,
 } from './explanation-context.ts';
 import { isClientFaultEvent } from './node-texts.ts';
@@ -49,7 +49,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
   const isAlone = context.status.nodes.length === 1;
   const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
   const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
-  const took = candidacy === null ? '' : `, ${formatTimeBetween(candidacy.time, won.time)} after it started the election`;
+  const took = candidacy === null ? '' : `, ${formatRoundedTime(won.time - candidacy.time)} after it started the election`;
   const description = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
   const cause =
     candidacy === null ? description : [...endOfLeadership(context, term, candidacy), explainCandidacy(context, candidacy)];
@@ -104,7 +104,7 @@ function endOfLeadership(
   );
   if (end === undefined) return [previous];
   const description = end.node === null ? end.text : `${end.node} ${end.text}`;
-  return [`${previous} This happened ${formatTimeBetween(end.time, candidacy.time)} before the election: ${description}.`];
+  return [`${previous} This happened ${formatRoundedTime(candidacy.time - end.time)} before the election: ${description}.`];
 }
 
 export function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {

@@ -1,7 +1,8 @@
 /** Explains what caused an event, from the events recorded before it. */
 
+import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
-import { type ExplanationContext, formatTimeBetween, isRaftEventOfType } from './explanation-context.ts';
+import { type ExplanationContext, isRaftEventOfType } from './explanation-context.ts';
 import { findLeaderNode } from './log-cells.ts';
 import { isClientFaultEvent } from './node-texts.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
@@ -36,5 +37,5 @@ function faultBefore({ events }: ExplanationContext, event: ClusterEvent): reado
   const cause = events.findLast(
     (each) => each.kind === 'fault' && each.severity === 'warn' && !isClientFaultEvent(each) && isNear(each),
   );
-  return cause === undefined ? [] : [`${formatTimeBetween(cause.time, event.time)} before: ${cause.text}.`];
+  return cause === undefined ? [] : [`${formatRoundedTime(event.time - cause.time)} before: ${cause.text}.`];
 }

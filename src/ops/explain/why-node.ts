@@ -2,6 +2,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { findLeaderLoss, formatElectionReason } from '../../base/text/election-reason.ts';
+import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatPastTime, formatWithCommas, joinWithConjunction } from '../../base/text/wording.ts';
 import { hasWithdrawn, type MemberStatus } from '../../store/replica/status.ts';
 import type { ActiveFault, ObservedNode } from '../cluster/driver.ts';
@@ -13,7 +14,6 @@ import {
   findObservedNode,
   formatEventTime,
   formatFaultList,
-  formatTimeBetween,
   isRaftEventOfType,
 } from './explanation-context.ts';
 import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from './log-cells.ts';
@@ -105,7 +105,7 @@ function whyCampaigning(context: ExplanationContext, node: ObservedNode, status:
   const loss = election === undefined || failures < 1 ? null : findLeaderLoss(election);
   const reason =
     election !== undefined && loss !== null && loss.silenceMs > 0
-      ? `no heartbeat from ${loss.leader} for ${formatTimeBetween(election.time - loss.silenceMs, context.wall)}`
+      ? `no heartbeat from ${loss.leader} for ${formatRoundedTime(context.wall - election.time + loss.silenceMs)}`
       : reasonOf(election?.raft.reason, node.id);
   const leader = findLeaderNode(cluster);
   const blocked = leader === null ? null : explainBlockedLink(context, leader.id, node.id);

@@ -1,7 +1,7 @@
 /** Runs one command several times in sequence and shows each result: `5 put k v`, as in redis-cli. */
 
 import type { CommandLineWord } from '../../base/text/command-line-words.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandContext, CommandResult, CommandSpec } from '../commands/command.ts';
 import { isFailedCommandResult } from '../commands/failure.ts';
@@ -42,7 +42,7 @@ export async function runCommandRepeatedly(
   once: () => Promise<CommandResult>,
 ): Promise<CommandResult> {
   const started = performance.now();
-  const spent = (): string => formatElapsedTime(performance.now() - started);
+  const spent = (): string => formatPreciseTime(performance.now() - started);
   let exit: CommandResult['exit'] = 0;
   for (let done = 1; ; done += 1) {
     const result = numberResult(await once(), done, times);

@@ -1,7 +1,7 @@
 /** Shows the progress of long commands: a bar on a terminal, or a line every few seconds. --json and --quiet hide it. */
 
 import { renderProgressBar } from '../../base/text/columns.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { TextSink } from './io.ts';
 import { StatusLine } from './status-line.ts';
@@ -54,11 +54,11 @@ export class ProgressBar {
     const elapsedMs = now - first.at;
     const rate = elapsedMs > 0 ? `  ${formatWithCommas(((count - first.count) / elapsedMs) * 1_000)}/s` : '';
     const head = `${formatCountWithNoun(count, noun.replace(/s\b/, ''), noun)}${rate}`;
-    if (total === null || total <= 0) return `${head}  ${formatElapsedTime(now - this.#startedAt)}`;
+    if (total === null || total <= 0) return `${head}  ${formatPreciseTime(now - this.#startedAt)}`;
     const part = Math.min(1, done / total);
     const progressed = done - first.done;
     const leftMs = progressed > 0 ? ((total - done) / progressed) * elapsedMs : null;
-    const eta = leftMs === null ? '' : `  ${formatElapsedTime(Math.max(0, leftMs))} left`;
+    const eta = leftMs === null ? '' : `  ${formatPreciseTime(Math.max(0, leftMs))} left`;
     return `${renderProgressBar(part)} ${String(Math.floor(part * 100)).padStart(3)}%  ${head}${eta}`;
   }
 }

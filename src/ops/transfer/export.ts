@@ -6,7 +6,7 @@ import { asRevision } from '../../base/brand.ts';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { storedByteLength } from '../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -55,7 +55,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
-    const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
+    const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
     const notes = [...notesOf(leased, firstLeased, oversized), ...(limited === null ? [] : [limited])];
     const json = {

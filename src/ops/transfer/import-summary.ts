@@ -1,6 +1,6 @@
 /** Prints the summary at the end of an import. */
 import { escapeForTerminal } from '../../base/safe.ts';
-import { formatElapsedTime } from '../../base/text/duration.ts';
+import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { type CommandErrorJson, commandResultFromError, failureOf } from '../commands/failure.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -27,7 +27,7 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   const error = failed && failureOf(failed);
   const complete = !importer.stopped && tally.stoppedBy === null;
   const rate = (imported / elapsedMs) * 1_000;
-  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatElapsedTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
+  const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
   const lines = [`${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`, ...tally.lines()];
   await printLinesOrJson(io, globals, lines, {
     imported,

@@ -1,7 +1,7 @@
 /** Draws the forecast of a fault and its observed effects. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatAge } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
 import { findStall, listBriefFaults } from '../../../ops/explain/recent-faults.ts';

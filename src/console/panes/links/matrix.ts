@@ -3,7 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { padEndToWidth, padStartToWidth } from '../../../base/text/cell-width.ts';
-import { formatDurationMs } from '../../../base/text/duration.ts';
+import { formatCompactTime } from '../../../base/text/measured-time.ts';
 import { clickable, dim, highlight, type Row, type Span, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { visibleNodes } from '../../state/filter.ts';
@@ -51,7 +51,7 @@ function linkCell(link: LinkSummary | undefined, width: number, glyphs: Glyphs, 
 }
 
 function linkText(link: LinkSummary | undefined, glyphs: Glyphs, width: number): readonly [string, Style] {
-  const rtt = link?.rttMs == null ? '' : formatDurationMs(link.rttMs);
+  const rtt = link?.rttMs == null ? '' : formatCompactTime(link.rttMs);
   const timed = (glyph: string): string => (rtt === '' || rtt.length + 1 > width ? glyph : `${rtt}${glyph}`);
   switch (link?.state) {
     case 'self':

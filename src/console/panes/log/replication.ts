@@ -1,7 +1,7 @@
 /** Draws the replication progress of each node, which replaces the log view for clusters that do not report log entries. */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
-import { formatDurationMs } from '../../../base/text/duration.ts';
+import { formatCompactTime } from '../../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ObservedNode } from '../../../ops/cluster/driver.ts';
 import { findLeaderNode } from '../../../ops/explain/log-cells.ts';
@@ -53,7 +53,7 @@ const lagCell = (lag: number): Row => textRow(formatWithCommas(Math.max(0, lag))
 
 function roundTripCell({ status }: ObservedNode, id: string): Row {
   const rttMs = status?.links.find(({ peer }) => peer === id)?.rttMs ?? null;
-  return rttMs === null ? textRow('-', 'dim') : textRow(formatDurationMs(rttMs));
+  return rttMs === null ? textRow('-', 'dim') : textRow(formatCompactTime(rttMs));
 }
 
 function explanation({ events, nodeCursor, status, wall }: State, width: number, glyphs: Glyphs): readonly Row[] {

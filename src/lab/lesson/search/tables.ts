@@ -1,7 +1,8 @@
 /** Draws tables of counted comparisons and measured times for a lesson. */
 import stringWidth from 'string-width';
+import { formatNanoseconds } from '../../../base/text/measured-time.ts';
 import { type DrawingSpan, type DrawingStyle, drawingSpan } from '../figure.ts';
-import { formatNanoseconds, type MeanTimes } from '../structures/measure.ts';
+import type { MeanTimes } from '../structures/measure.ts';
 import { type BilingualText, bilingual } from '../text.ts';
 
 export type LessonTableLanguage = keyof BilingualText;

@@ -86,8 +86,3 @@ function measureChanges(
   }
   return { insertNs: (insertMs / calls) * 1e6, deleteNs: (deleteMs / calls) * 1e6 };
 }
-
-export function formatNanoseconds(ns: number): string {
-  if (ns < 1_000) return `${ns.toFixed(0)} ns`;
-  return ns < 1_000_000 ? `${(ns / 1_000).toFixed(1)} us` : `${(ns / 1_000_000).toFixed(2)} ms`;
-}

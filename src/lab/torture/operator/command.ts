@@ -4,7 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { assertUnix } from '../../../base/platform.ts';
-import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { installInterruptHandler } from '../../../ops/terminal/interrupt.ts';
@@ -34,7 +34,7 @@ export async function runOperatorCommand({ io, globals, flags }: CliCommandInvoc
   const { acked, interruptedCommands, procedures, seconds, verdict, violation } = report;
   const lines = [
     violation === null ? `${verdict}: ${procedures.join(', ')}` : `VIOLATED in ${procedures.at(-1)}: ${violation}`,
-    `acknowledged writes: ${acked}, interrupted commands: ${interruptedCommands}, time: ${formatElapsedTime(seconds * 1_000)}`,
+    `acknowledged writes: ${acked}, interrupted commands: ${interruptedCommands}, time: ${formatPreciseTime(seconds * 1_000)}`,
     `report and steps: ${folder}`,
     `the same steps again: raftkv-tui torture --operator --seed ${seed} --steps ${steps}${selected === undefined ? '' : ` --procedures ${selected.join(',')}`}`,
   ];

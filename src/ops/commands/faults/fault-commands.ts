@@ -5,7 +5,8 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { formatElapsedTime, parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
+import { parseDuration, parseDurationRange } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { WRITE_METHODS } from '../../../store/fault/client-write.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
@@ -307,14 +308,14 @@ const faults = defineCommand({
     const active = driver.status().faults;
     const now = wall ?? Date.now();
     const lines = active.map((each) => {
-      const ends = each.until === null ? '' : `  ends in ${formatElapsedTime(Math.max(0, each.until - now))}`;
-      return `${each.id}  ${describeActiveFault(each)}  for ${formatElapsedTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
+      const ends = each.until === null ? '' : `  ends in ${formatPreciseTime(Math.max(0, each.until - now))}`;
+      return `${each.id}  ${describeActiveFault(each)}  for ${formatPreciseTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
     });
     const rows = active.map((each) => [
       String(each.id),
       describeActiveFault(each),
-      formatElapsedTime(Math.max(0, now - each.since)),
-      each.until === null ? '' : formatElapsedTime(Math.max(0, each.until - now)),
+      formatPreciseTime(Math.max(0, now - each.since)),
+      each.until === null ? '' : formatPreciseTime(Math.max(0, each.until - now)),
       each.owner,
     ]);
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
@@ -210,5 +210,5 @@ const tooManyKeys = (): UsageError =>
   );
 
 function elapsedSince(started: number): string {
-  return formatElapsedTime(performance.now() - started);
+  return formatPreciseTime(performance.now() - started);
 }

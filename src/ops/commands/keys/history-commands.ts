@@ -2,7 +2,7 @@
 
 import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
@@ -69,7 +69,7 @@ const history = defineCommand({
       ...defined({ writer: writerNameOf(names, each.origin) }),
     }));
     const json = { key, versions: named, ...last };
-    const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatElapsedTime(performance.now() - started)}`;
+    const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatPreciseTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
     if (versions.length === 0) {
       const nothing: CommandResult = { lines: ['(nothing)'], raw: '', json, exit: 3, trailer, ...compacted };
@@ -138,7 +138,7 @@ async function listPrefixHistory(
     json: { prefix, changes: named, more, since, revision, ...(!isComplete && { incomplete: true }) },
     table: { columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'], rows },
     exit: rows.length === 0 ? 3 : 0,
-    trailer: `rev ${revision}  ${extent}  ${formatElapsedTime(performance.now() - started)}`,
+    trailer: `rev ${revision}  ${extent}  ${formatPreciseTime(performance.now() - started)}`,
     ...(since > 1 && { notice: extent }),
     ...(!isComplete && { exit: 1, notice: extent }),
   });
@@ -302,7 +302,7 @@ const compact = defineCommand({
       lines: ['OK'],
       json: { compactedBelow },
       exit: 0,
-      trailer: `the oldest readable revision is ${compactedBelow}  ${formatElapsedTime(performance.now() - started)}`,
+      trailer: `the oldest readable revision is ${compactedBelow}  ${formatPreciseTime(performance.now() - started)}`,
     };
   },
 });

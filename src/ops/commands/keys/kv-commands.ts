@@ -2,7 +2,8 @@
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { formatDuration, formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatDuration } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatReadableValue, formatStoredValue } from '../../../base/text/stored-value.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -250,5 +251,5 @@ function historyOf(kv: KeyValue): string {
 }
 
 function elapsedSince(started: number): string {
-  return formatElapsedTime(performance.now() - started);
+  return formatPreciseTime(performance.now() - started);
 }

@@ -2,7 +2,8 @@
 
 import { RpcError } from '../../../base/errors.ts';
 import { alignTextColumns } from '../../../base/text/columns.ts';
-import { formatAge, formatDuration } from '../../../base/text/duration.ts';
+import { formatDuration } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';

@@ -2,7 +2,7 @@
 
 import { asRevision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import { UsageError } from '../../../base/usage-error.ts';
@@ -156,5 +156,5 @@ export function formatRangeLines(kvs: readonly KeyValue[], columns: RangeColumns
 }
 
 function elapsedSince(started: number): string {
-  return formatElapsedTime(performance.now() - started);
+  return formatPreciseTime(performance.now() - started);
 }

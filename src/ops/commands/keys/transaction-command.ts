@@ -1,6 +1,6 @@
 /** The `txn` command: compares keys, then executes one of two lists of operations in one revision. */
 
-import { formatElapsedTime } from '../../../base/text/duration.ts';
+import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
 import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
@@ -54,7 +54,7 @@ export const TRANSACTION_COMMAND = defineCommand({
       json: { succeeded, revision, results: results.map(stepResultToJson) },
       written: listWritten(steps, results, revision),
       exit: succeeded ? 0 : 3,
-      trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatElapsedTime(performance.now() - started)}`,
+      trailer: `${succeeded ? '' : 'a comparison did not hold  '}rev ${revision}  ${formatPreciseTime(performance.now() - started)}`,
     } satisfies CommandResult;
   },
 });

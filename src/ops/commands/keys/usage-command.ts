@@ -1,7 +1,7 @@
 /** The `usage` command: shows which key prefixes use the most storage and get the most writes, and from which clients. */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { formatAge } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { quoteConsoleShellWord } from '../../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';

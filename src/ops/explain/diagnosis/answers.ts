@@ -1,7 +1,7 @@
 /** Reports what answers at an address that fails. An error of TLS or HTTP says something about a node only if a node has sent it. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { formatAge } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { type AddressAnswer, isPeerHeard } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';

@@ -1,7 +1,7 @@
 /** What each member sees, without any conclusion: its connections in each direction, its machine, and its last errors. */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
-import { formatAge } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent, type MemberStatus, type PeerConnectionStatus } from '../../../store/replica/status.ts';

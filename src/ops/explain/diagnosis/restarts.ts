@@ -1,6 +1,6 @@
 /** Finds nodes that keep restarting. */
 import { clamp } from '../../../base/numbers.ts';
-import { formatAge } from '../../../base/text/duration.ts';
+import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { SHORT_RUN_MS } from '../../../store/replica/health.ts';
 import type { EndedRun, FatalError, RestartReport } from '../../../store/replica/status.ts';
