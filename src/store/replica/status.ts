@@ -11,6 +11,11 @@ export function whyNotServing(status: MemberStatus): 'halted' | 'diverged' | 're
   return findWithdrawal(status)?.reason ?? (status.repairing ? 'repairing' : null);
 }
 
+/** Whether a member has lost entries of its log. One that still waits with an empty disk also reports `repairing`, but may be new. */
+export function hasDamagedLog({ repairing, waitsFor }: Pick<MemberStatus, 'repairing' | 'waitsFor'>): boolean {
+  return repairing && waitsFor === undefined;
+}
+
 /** Whether a member is known to have left its cluster. One that repairs its log is on its way back. */
 export function hasWithdrawn(status: MemberStatus | null): boolean {
   return status !== null && findWithdrawal(status) !== null;

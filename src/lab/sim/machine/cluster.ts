@@ -13,6 +13,7 @@ import type { RaftEvent, RaftMessage, RaftRole, RaftStatus } from '../../../stor
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { RecoveredNodeState } from '../../../store/replica/ports.ts';
 import type { SnapshotPolicy } from '../../../store/replica/snapshotter.ts';
+import { hasDamagedLog } from '../../../store/replica/status.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import { type ConfigDifferences, SimNodeRaftSettingsSource } from '../faults/differences.ts';
@@ -354,9 +355,7 @@ export class SimCluster {
   mayHaveLostEntries(): boolean {
     const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
-    const hadEntries = statuses.some(
-      (status) => status !== undefined && (status.lastIndex > 0 || (status.repairing && status.waitsFor === undefined)),
-    );
+    const hadEntries = statuses.some((status) => status !== undefined && (status.lastIndex > 0 || hasDamagedLog(status)));
     return waiting.length > statuses.length / 2 && hadEntries;
   }
 

@@ -5,7 +5,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
-import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { hasDamagedLog, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -217,7 +217,7 @@ async function explainMissingLeader(
 ): Promise<string> {
   const repairing = statuses.filter((status) => status.repairing);
   const waits = new Set(repairing.flatMap(({ waitsFor }) => waitsFor ?? []));
-  const damaged = repairing.filter(({ waitsFor }) => waitsFor === undefined).map(({ id }) => id);
+  const damaged = statuses.filter(hasDamagedLog).map(({ id }) => id);
   const lost =
     damaged.length === 0 ? [] : [`These nodes cannot vote until their lost entries are restored: ${damaged.join(', ')}`];
   const damage = [...waits, ...lost].map((reason) => ` ${reason}.`).join('');

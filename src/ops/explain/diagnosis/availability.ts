@@ -3,6 +3,7 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import { hasDamagedLog } from '../../../store/replica/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
@@ -193,8 +194,7 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   const intact = observeConnectivity(cluster).voters.filter((id) => !damaged.includes(id)).length;
   // Nodes with empty disks also wait in a new cluster, and for a member that has not answered.
   const allReport = reporting.length === cluster.nodes.length;
-  const hasDamagedLog = ({ status }: ReportingNode): boolean => status.repairing && status.waitsFor === undefined;
-  const hasHalted = allReport && reporting.some((node) => node.status.lastIndex > 0 || hasDamagedLog(node));
+  const hasHalted = allReport && reporting.some(({ status }) => status.lastIndex > 0 || hasDamagedLog(status));
   if (waitsFor !== undefined && allReport && !hasHalted) {
     const firstSteps = [...mountMissingVolumes(cluster), { ...byHand('restore a backup'), when: 'if the cluster is not new' }];
     return { kind, ...no(`leader: ${waitsFor}`), evidence: ['No node has any data.'], firstSteps };

@@ -6,6 +6,7 @@ import { citeManualPage } from '../../../base/text/package-paths.ts';
 import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { describeCatchUp, MAX_LAG_MS } from '../../../store/replica/lag-timer.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
+import { hasDamagedLog } from '../../../store/replica/status.ts';
 import { describeStuck } from '../../../store/replica/stuck-timer.ts';
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -234,7 +235,7 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   const waiting = nodes
     .filter(({ status }) => status.waitsFor !== undefined && leader !== null)
     .map((node) => ({ ...finding, nodes: [node.id], text: `${node.status.waitsFor}.`, remedy: reachAwaited(cluster, node) }));
-  const repairing = nodes.filter(({ status }) => status.repairing && status.waitsFor === undefined);
+  const repairing = nodes.filter(({ status }) => hasDamagedLog(status));
   if (repairing.length === 0) return waiting;
   const ids = repairing.map(({ id }) => id);
   const logs = ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
