@@ -97,6 +97,21 @@ export function isClientLimit(error: unknown): error is RpcError {
   return error instanceof RpcError && error.data.reason === 'client-limit';
 }
 
+export interface UnknownOutcome {
+  /** What was sent, which decides whether it is safe to send it again. */
+  readonly request: 'member-change' | 'write-with-session' | 'write-without-session';
+  /** Whether the error's message already warns that the request may have been applied. */
+  readonly hasWarning: boolean;
+}
+
+/** Null if the outcome is definite. No field of the protocol tells of the warning, so it is read from the message here. */
+export function parseUnknownOutcome({ outcome, data, message }: RpcError): UnknownOutcome | null {
+  if (outcome === 'definite') return null;
+  const hasWarning = message.includes('may have been applied');
+  if (data.reason === 'member-change') return { request: 'member-change', hasWarning };
+  return { request: data.reason === 'no-session' ? 'write-without-session' : 'write-with-session', hasWarning };
+}
+
 const TRANSIENT: readonly ErrorKind[] = ['NO_QUORUM', 'NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED', 'UNKNOWN_OUTCOME'];
 
 /** Whether the same request can succeed later, when the cluster has recovered. */

@@ -1,7 +1,7 @@
 /** Converts errors to command results: whether the request took effect, what to do next, and the exit code. */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
+import { type ErrorKind, parseUnknownOutcome, RPC_ERRORS, RpcError, type UnknownOutcome } from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CommandResult } from './command.ts';
@@ -50,6 +50,7 @@ export const ERROR_MARK = '(error) ';
 
 /** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */
 const READ_FIRST = 'read the key before you repeat the write';
+const READ_OR_RETRY = `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
 const CHECK_MEMBERS = 'see member ls, and repeat the command';
 
 /**
@@ -64,18 +65,8 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   if (!(error instanceof RpcError)) {
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
   }
-  if (error.outcome === 'unknown' && changes) {
-    const text = errorText(error);
-    if (error.data.reason === 'member-change') return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
-    const message = text.includes('may have been applied')
-      ? text
-      : `${text} It may have been applied, or may still be applied later.`;
-    const first =
-      error.data.reason === 'no-session'
-        ? READ_FIRST
-        : `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
-    return failedResult(error.kind, 'unknown', message, diagnosis === null ? first : `${first}. ${diagnosis}`, 4);
-  }
+  const unknown = parseUnknownOutcome(error);
+  if (unknown !== null && changes) return describeUnknownOutcome(error, unknown, diagnosis);
   const outcome = changes ? error.outcome : 'definite';
   const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
   const reason = error.data.reason ?? '';
@@ -87,6 +78,18 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
     String(error.name) === 'AbortError' || next === null ? null : (diagnosis ?? next),
     exitCodeForErrorKind(error.kind),
   );
+}
+
+function describeUnknownOutcome(
+  error: RpcError,
+  { request, hasWarning }: UnknownOutcome,
+  diagnosis: string | null,
+): CommandResult {
+  const text = errorText(error);
+  if (request === 'member-change') return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
+  const message = hasWarning ? text : `${text} It may have been applied, or may still be applied later.`;
+  const advice = request === 'write-with-session' ? READ_OR_RETRY : READ_FIRST;
+  return failedResult(error.kind, 'unknown', message, diagnosis === null ? advice : `${advice}. ${diagnosis}`, 4);
 }
 
 function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {

@@ -1,6 +1,6 @@
 /**
- * Reads facts that a node reports both as a field and as a sentence. The patterns serve only older nodes and recordings, which
- * lack the field, so they must keep matching the old texts.
+ * Turns the sentences of nodes and events into typed facts. Where a fact also has a field, the pattern serves only older nodes and
+ * recordings. Every pattern must keep matching the old texts.
  */
 
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
@@ -46,7 +46,11 @@ export function listAwaited({ awaitedPeers, waitsFor = '' }: MemberStatus): read
 /** Whether an older node has failed to read a snapshot because a newer release wrote it. It reports that as damage. */
 export const isOfNewerRelease = (snapshotError: string): boolean => snapshotError.includes('unknown record kind');
 
-export function shortageKind({ kind, detail }: NonNullable<MemberStatus['shortage']>): 'quota' | 'memory' {
+export type ShortageKind = 'quota' | 'memory' | 'file-size';
+
+/** Nodes of all releases report the limit of a file's size as a shortage of memory, and name it only in the sentence. */
+export function shortageKind({ kind, detail }: NonNullable<MemberStatus['shortage']>): ShortageKind {
+  if (detail.includes('ulimit -f')) return 'file-size';
   return kind ?? (detail.includes('quota') ? 'quota' : 'memory');
 }
 

@@ -54,8 +54,7 @@ function freeMemory(cluster: ClusterStatus, nodes: readonly ReportingNode[]): re
   const ids = nodes.map(({ id }) => id);
   const raise = onMachines(cluster, ids, `give ${list(ids)} more memory`);
   // Only the data count toward the size of a file.
-  if (nodes.some(({ status }) => status.shortage?.detail.includes('ulimit -f')))
-    return deleteKeysOr(onMachines(cluster, ids, 'raise ulimit -f'));
+  if (nodes.some(isNearFileSizeLimit)) return deleteKeysOr(onMachines(cluster, ids, 'raise ulimit -f'));
   const isHeldBy = (setting: 'historyChanges' | 'snapshotEntries', part: 'historyBytes' | 'logBytes'): boolean =>
     nodes.some(
       ({ status }) =>
@@ -69,6 +68,10 @@ function freeMemory(cluster: ClusterStatus, nodes: readonly ReportingNode[]): re
     return [changeSetting(cluster, `remove ${list(settings)} from`), { ...raise, when: 'if the settings must stay' }];
   const hasFewKeys = nodes.every(({ status }) => (status.dataBytes ?? status.memoryBytes) < NOTABLE_SHARE * status.memoryBytes);
   return hasFewKeys ? [raise] : deleteKeysOr(raise);
+}
+
+function isNearFileSizeLimit({ status: { shortage } }: ReportingNode): boolean {
+  return shortage !== undefined && shortageKind(shortage) === 'file-size';
 }
 
 function describeHolders({ id, status: { dataBytes = 0, shortage } }: ReportingNode): readonly string[] {
