@@ -107,6 +107,20 @@ export function textPrefixOfWidth(text: string, width: number): string {
   return text.slice(0, end);
 }
 
+export function splitGraphemes(text: string): readonly string[] {
+  return Array.from(segmenter().segment(text), ({ segment }) => segment);
+}
+
+/** Returns as many of the first pieces as fit into `width` cells. No piece is cut. */
+export function takePiecesOfWidth(pieces: readonly string[], width: number): readonly string[] {
+  let used = 0;
+  for (const [index, piece] of pieces.entries()) {
+    used += measureTextWidth(piece);
+    if (used > width) return pieces.slice(0, index);
+  }
+  return pieces;
+}
+
 export function padEndToWidth(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - measureTextWidth(text)));
 }

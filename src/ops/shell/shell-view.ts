@@ -1,7 +1,7 @@
 /** Formats the prompt and the command line of the interactive shell. Pure functions. */
 import stringWidth from 'string-width';
-import { lazyValue } from '../../base/once.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
+import { splitGraphemes, takePiecesOfWidth } from '../../base/text/cell-width.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
 import type { LineEditorState } from './line-editor.ts';
 
@@ -39,34 +39,13 @@ export function formatInlineSuggestion(line: string, suggestion: string, hint: s
   return words.find((text) => !text.endsWith('()') && stringWidth(escapeForTerminal(text)) <= cells) ?? suggestion;
 }
 
-const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
+/** Each character is escaped by itself, so that the edge of the line never cuts an escape sequence in two. */
+const escapeEach = (text: string): readonly string[] => splitGraphemes(text).map(escapeForTerminal);
 
-function graphemes(text: string): readonly string[] {
-  return Array.from(segmenter().segment(text), ({ segment }) => escapeForTerminal(segment));
-}
+const fitStart = (text: string, cells: number): string => takePiecesOfWidth(escapeEach(text), cells).join('');
 
-function fitStart(text: string, cells: number): string {
-  let shown = '';
-  let width = 0;
-  for (const piece of graphemes(text)) {
-    width += stringWidth(piece);
-    if (width > cells) break;
-    shown += piece;
-  }
-  return shown;
-}
-
-function fitEnd(text: string, cells: number): string {
-  const pieces = graphemes(text);
-  let width = 0;
-  let from = pieces.length;
-  while (from > 0) {
-    width += stringWidth(pieces[from - 1] ?? '');
-    if (width > cells) break;
-    from -= 1;
-  }
-  return pieces.slice(from).join('');
-}
+const fitEnd = (text: string, cells: number): string =>
+  takePiecesOfWidth(escapeEach(text).toReversed(), cells).toReversed().join('');
 
 /** With `isPart`, there are more words than these, and their number is unknown. */
 export function arrangeWordsInColumns(
