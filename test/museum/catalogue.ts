@@ -1,6 +1,7 @@
 import type { Bug } from './bug.ts';
 import { ANY_KEYS_BUGS } from './bugs/any-keys.ts';
 import { BATCH_BUGS } from './bugs/batches.ts';
+import { CHECKER_BUGS } from './bugs/checker.ts';
 import { CLIENT_BUGS } from './bugs/client.ts';
 import { CLUSTER_BUGS } from './bugs/clusters.ts';
 import { DEFINITE_ERROR_BUGS } from './bugs/definite-errors.ts';
@@ -47,4 +48,5 @@ export const BUGS: readonly Bug[] = [
   ...DEFINITE_ERROR_BUGS,
   ...ANY_KEYS_BUGS,
   ...CLUSTER_BUGS,
+  ...CHECKER_BUGS,
 ];
