@@ -9,14 +9,14 @@ permissions:
 
 jobs:
   build:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     defaults:
       run:
         # This also makes a failure inside a pipeline fail the step.
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Compare the pinned Node with Node's published checksums
@@ -32,7 +32,7 @@ jobs:
             tar -xf "$archive"
           done
           sha256sum --check --strict "$pins"
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       - run: npm ci
@@ -49,7 +49,7 @@ jobs:
           cp "$RUNNER_TEMP"/package/{LICENSE,LICENSE-node.txt,dist/NOTICES.txt} .
           xz raftkv-tui-linux-x64 raftkv-tui-linux-arm64
           sha256sum -- *.xz >SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: executables
           path: out
@@ -57,12 +57,12 @@ jobs:
   # This is the only job that may write, and it runs no code of any package.
   attach:
     needs: build
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: executables
       - name: Attach the files to the release
