@@ -33,10 +33,9 @@ export type EmbeddedClusterOptions = Omit<StartClusterOptions, 'count' | 'engine
 const REFRESH_MS = 2_000;
 /**
  * A stall of the test stalls all of its nodes, and after an election timeout the leader would step down. A failover after
- * `stopNode` does not wait for this timeout. A test in which it must expire, or which shows that no node is elected,
- * sets a shorter `electionMs`.
+ * `stopNode` does not wait for this timeout. A test which shows that no node is elected waits for several of them.
  */
-const ELECTION_MS = 3_000;
+export const ELECTION_MS = 3_000;
 
 export class EmbeddedCluster extends NodeGroup {
   /** `RAFTKV_HOME` for commands. The cluster's name is `default`. */

@@ -3,7 +3,7 @@ import { embeddedCluster } from './embedded-cluster.ts';
 
 describe('a cluster with lease reads', () => {
   it('returns the latest write, before and after its leader fails', async () => {
-    const cluster = await embeddedCluster({ leaseReads: true, electionMs: 500 });
+    const cluster = await embeddedCluster({ leaseReads: true });
     const client = await cluster.client();
     for (let i = 0; i < 50; i += 1) {
       await client.put('k', String(i));

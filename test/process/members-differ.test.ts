@@ -8,7 +8,7 @@ import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import type { NodeConfig } from '../../src/store/node/config/config.ts';
 import { closedDoor } from '../support/closed-door.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
+import { ELECTION_MS, type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { ids, leaderOf, until } from './in-home.ts';
 
 const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
@@ -61,7 +61,7 @@ describe('nodes with different settings', () => {
 
 describe('nodes with different member lists', () => {
   it.runIf(RUNS_FULL_SEARCHES)('elect no leader if two groups could each have one, and report what to correct', async () => {
-    const cluster = await embeddedCluster({ nodes: 5, electionMs: 500 });
+    const cluster = await embeddedCluster({ nodes: 5 });
     const { dir } = cluster;
     const client = await cluster.client();
     await client.put('k', 'v');
@@ -80,7 +80,7 @@ describe('nodes with different member lists', () => {
     await until(() => readFileSync(clusterFilePaths.log(dir, n1), 'utf8').includes('n1 counts n1, n2, n3 as voters, n3 counts'));
     await restart(cluster, [n2, n4, n5], misconfigure);
     await Promise.all(ids(5).map((id) => until(() => client.status(id).catch(() => null))));
-    await expect(client.put('k', 'w', { deadlineMs: 3_000 })).rejects.toThrow();
+    await expect(client.put('k', 'w', { deadlineMs: 3 * ELECTION_MS })).rejects.toThrow();
     const told = await Promise.all(ids(5).map((id) => client.status(id)));
     expect(told.map(({ role }) => role)).not.toContain('leader');
     const all = JSON.parse(readFileSync(clusterFilePaths.config(dir, n3), 'utf8')).members;
@@ -90,7 +90,7 @@ describe('nodes with different member lists', () => {
   });
 
   it('continue without the only node whose list is wrong', async () => {
-    const cluster = await embeddedCluster({ electionMs: 500 });
+    const cluster = await embeddedCluster();
     const client = await cluster.client();
     const door = await closedDoor();
     onTestFinished(() => door.close());

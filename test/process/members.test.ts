@@ -16,7 +16,7 @@ const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
 
 describe('a cluster of this machine', () => {
   it('updates an open console, and its limits on faults, when another program adds a member', async () => {
-    const cluster = await embeddedCluster({ nodes: 2, electionMs: 500 });
+    const cluster = await embeddedCluster({ nodes: 2 });
     const console = await openLocalCluster('default', { home: cluster.home });
     onTestFinished(() => console.close());
     const other = await openLocalCluster('default', { home: cluster.home, watch: false });

@@ -9,7 +9,7 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
 import { programFile } from '../../src/ops/cluster/processes/program.ts';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
-import { type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
+import { ELECTION_MS, type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { createStoppedCluster, runEmbeddedNode } from './embedded-nodes.ts';
 import { freshHome, ids, leaderOf, until } from './in-home.ts';
 
@@ -25,7 +25,7 @@ async function loseDisk(cluster: EmbeddedCluster, id: NodeId): Promise<void> {
 
 describe('a node that comes back with an empty data folder', () => {
   it.runIf(RUNS_FULL_SEARCHES)('causes no election, is refilled by the leader, and then votes again', async () => {
-    const cluster = await embeddedCluster({ electionMs: 500 });
+    const cluster = await embeddedCluster();
     const { dir } = cluster;
     const client = await cluster.client();
     for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
@@ -54,7 +54,7 @@ describe('a node that comes back with an empty data folder', () => {
 
 describe('two of three nodes that come back with empty data folders', () => {
   it('do not serve without the third, and tell a running client why', async () => {
-    const cluster = await embeddedCluster({ electionMs: 500 });
+    const cluster = await embeddedCluster();
     const client = await cluster.client();
     // The client asks the former leader first, so that node is one of the empty ones.
     const leader = await leaderOf(client, ids(3));
@@ -74,7 +74,7 @@ describe('two of three nodes that come back with empty data folders', () => {
     await cluster.startNode(intact);
     const cause = `2 of 3 disks are empty (${empty.join(', ')})`;
     for (const id of empty) await until(async () => (await waitsFor(id)).startsWith(cause));
-    await expect(client.put('key', 'new', { deadlineMs: 1_500 })).rejects.toMatchObject({
+    await expect(client.put('key', 'new', { deadlineMs: 3 * ELECTION_MS })).rejects.toMatchObject({
       // The kind depends on whether the client has learned the cluster's life.
       kind: expect.toBeOneOf(['NO_QUORUM', 'NOT_LEADER']),
       outcome: 'definite',

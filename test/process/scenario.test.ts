@@ -10,7 +10,7 @@ import { parseScenarioScript } from '../../src/lab/scenario/script.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
-import { embeddedCluster } from './embedded-cluster.ts';
+import { ELECTION_MS, embeddedCluster } from './embedded-cluster.ts';
 import { moveToProcess } from './embedded-nodes.ts';
 
 const FOLDER = resolve(import.meta.dirname, '../../scenarios');
@@ -18,17 +18,25 @@ const NAMES = ['leader-killed', 'stale-read', 'exactly-once', 'figure-8', 'faili
 
 /** Only n3 is a process, for a scenario that signals no other node. */
 async function startMixed({ nodes, snapshotEntries }: ScenarioClusterSpec, signal: AbortSignal): Promise<LiveEnvironment> {
-  const cluster = await embeddedCluster({ nodes, electionMs: 500, ...(snapshotEntries !== null && { snapshotEntries }) });
+  const cluster = await embeddedCluster({ nodes, ...(snapshotEntries !== null && { snapshotEntries }) });
   await moveToProcess(cluster, 'n3');
   const driver = await openLocalCluster('default', { home: cluster.home });
   return new LiveEnvironment({ driver, token: cluster.token, signal, close: () => driver.close() });
 }
 
+/** The leader keeps its log for a silent follower during two election timeouts, which are longer on embedded nodes. */
+function lengthenWait(text: string): string {
+  expect(text).toContain('\nwait 1s\n');
+  return text.replace('\nwait 1s\n', `\nwait ${(2 * ELECTION_MS) / 1_000}s\n`);
+}
+
 describe('a shipped scenario on real nodes', () => {
   it.each(searchCases(NAMES, ['snapshot-install']))('%s prints the same as in virtual time', async (name) => {
-    const script = parseScenarioScript(`scenarios/${name}.txt`, readFileSync(join(FOLDER, `${name}.txt`), 'utf8'));
+    const isMixed = name === 'snapshot-install';
+    const text = readFileSync(join(FOLDER, `${name}.txt`), 'utf8');
+    const script = parseScenarioScript(`scenarios/${name}.txt`, isMixed ? lengthenWait(text) : text);
     const signal = new AbortController().signal;
-    const start = name === 'snapshot-install' ? startMixed : startScenarioCluster;
+    const start = isMixed ? startMixed : startScenarioCluster;
     const { failure } = await runScenarioScript(script, (shape) => start(shape, signal));
     expect(failure?.message).toBeUndefined();
   });

@@ -1,10 +1,10 @@
 /**
  * A year in the life of a cluster over three machines: members are added, replaced, removed and moved, and the program is upgraded,
- * while clients continue. operate.test.ts makes the same changes without load.
+ * while clients continue. operate.test.ts makes the same changes without load, and test/store/node/write-gaps.test.ts limits
+ * their pauses in virtual time.
  */
 
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom } from '../../src/base/random.ts';
@@ -28,10 +28,11 @@ const CLIENTS = 8;
 /** A history with fewer successful operations proves too little. */
 const MIN_OPERATIONS = 500;
 const OPERATIONS_PER_SECOND = 200;
-/** Between two acknowledged writes. */
-const LONGEST_GAP_MS = 2_000;
-/** How long the cluster serves between two events. */
-const QUIET_MS = searchSize(3_000, 500);
+/** About a third of the operations are puts. */
+const PUTS_BETWEEN_EVENTS = searchSize(180, 30);
+
+/** Waits until the clients have made their puts between two events. */
+type Serve = () => Promise<void>;
 
 it('keeps every write while members are added, removed and, in a full search, moved', async () => {
   const machines = await createThreeMachines(6);
@@ -41,10 +42,10 @@ it('keeps every write while members are added, removed and, in a full search, mo
   for (const id of ['n2', 'n3']) machines.start(id);
   await machines.untilVoters('n1', 'n2', 'n3');
   await transferLeadership(machines, asNodeId('n1'));
-  await underLoad(machines, async () => {
-    await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
-    const left = await removeLeader(machines, ['n1', 'n2', 'n3', 'n4']);
-    if (RUNS_FULL_SEARCHES) await move(machines, left[0] ?? '', 'host5:7000', left);
+  await underLoad(machines, async (serve) => {
+    await add(machines, serve, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
+    const left = await removeLeader(machines, serve, ['n1', 'n2', 'n3', 'n4']);
+    if (RUNS_FULL_SEARCHES) await move(machines, serve, left[0] ?? '', 'host5:7000', left);
   });
 }, 120_000);
 
@@ -56,28 +57,29 @@ it.runIf(canBuildRelease())(
     const first = ['n1', 'n2', 'n3'];
     for (const id of first) machines.startReleased(id, released);
     const leader = await machines.untilVoters(...first);
-    await underLoad(machines, async () => {
+    await underLoad(machines, async (serve) => {
       // The followers first: nodes of the old release may need several elections when their leader stops.
       for (const id of [...first.filter((id) => id !== leader), leader]) {
         await machines.stop(id);
         machines.start(id);
         await machines.untilVoters(...first);
-        await sleep(QUIET_MS);
+        await serve();
       }
-      await add(machines, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
-      await add(machines, 'n5', 'host5:7000', ['n1', 'n2', 'n3', 'n4', 'n5']);
+      await add(machines, serve, 'n4', 'host4:7000', ['n1', 'n2', 'n3', 'n4']);
+      await add(machines, serve, 'n5', 'host5:7000', ['n1', 'n2', 'n3', 'n4', 'n5']);
       // The machine of n2 is lost, with its disk.
       await machines.kill('n2');
-      await sleep(QUIET_MS);
+      await serve();
       await machines.run('member remove n2');
-      await add(machines, 'n6', 'host6:7000', ['n1', 'n3', 'n4', 'n5', 'n6']);
-      const left = await removeLeader(machines, ['n1', 'n3', 'n4', 'n5', 'n6']);
-      for (const [at, id] of left.slice(0, 2).entries()) await move(machines, id, `host${7 + at}:7000`, left);
+      await add(machines, serve, 'n6', 'host6:7000', ['n1', 'n3', 'n4', 'n5', 'n6']);
+      const left = await removeLeader(machines, serve, ['n1', 'n3', 'n4', 'n5', 'n6']);
+      for (const [at, id] of left.slice(0, 2).entries()) await move(machines, serve, id, `host${7 + at}:7000`, left);
       for (const id of left) {
         await machines.stop(id);
         machines.start(id);
         await machines.untilVoters(...left);
       }
+      await serve();
     });
   },
   600_000,
@@ -101,35 +103,35 @@ async function transferLeadership(machines: Machines, to: NodeId): Promise<void>
   }).finally(() => driver.close());
 }
 
-async function add(machines: Machines, id: string, address: string, voters: readonly string[]): Promise<void> {
+async function add(machines: Machines, serve: Serve, id: string, address: string, voters: readonly string[]): Promise<void> {
   await machines.run(`member add ${id}=${address}`);
   machines.start(id);
   await machines.untilVoters(...voters);
-  await sleep(QUIET_MS);
+  await serve();
 }
 
 /** Resolves with the voters that are left. */
-async function removeLeader(machines: Machines, voters: readonly string[]): Promise<readonly string[]> {
+async function removeLeader(machines: Machines, serve: Serve, voters: readonly string[]): Promise<readonly string[]> {
   const leader = await machines.untilVoters(...voters);
   const left = voters.filter((id) => id !== leader);
   await machines.run(`member remove ${leader}`);
   await machines.untilVoters(...left);
   expect(await machines.stop(leader)).toBe(machines.isEmbedded(leader) ? null : 0);
-  await sleep(QUIET_MS);
+  await serve();
   return left;
 }
 
-async function move(machines: Machines, id: string, address: string, voters: readonly string[]): Promise<void> {
+async function move(machines: Machines, serve: Serve, id: string, address: string, voters: readonly string[]): Promise<void> {
   await machines.run(`member update ${id}=${address}`);
   await machines.stop(id);
   machines.start(id);
   await machines.untilVoters(...voters);
   expect(await machines.run('member')).toContain(machines.addressed(`wss://${address}/`));
-  await sleep(QUIET_MS);
+  await serve();
 }
 
 /** Clients that know the three first machines write and read until `year` is over; then their history is judged. */
-async function underLoad(machines: Machines, year: () => Promise<void>): Promise<void> {
+async function underLoad(machines: Machines, year: (serve: Serve) => Promise<void>): Promise<void> {
   const history: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => history.push(operation));
   const clients: readonly KvClient[] = await Promise.all(
@@ -139,6 +141,11 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
       return client;
     }),
   );
+  let puts = 0;
+  const serve: Serve = async () => {
+    const goal = puts + PUTS_BETWEEN_EVENTS;
+    await until(() => puts >= goal);
+  };
   const load = new TortureLoad({
     clients,
     recorder,
@@ -146,15 +153,16 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
     random: createSeededRandom(1),
     perSecond: OPERATIONS_PER_SECOND,
     epoch: 1,
-    onWritten: () => {},
+    onWritten: () => {
+      puts += 1;
+    },
   });
   try {
-    await year();
+    await year(serve);
     await until(() => history.filter(({ outcome }) => outcome === 'ok').length > MIN_OPERATIONS || null);
   } finally {
     await load.stop();
   }
-  const gap = longestGapMs(history);
   const [first] = clients;
   if (first === undefined) throw new Error('there is no client');
   const reader = recordedClient(first, historyLog(recorder, 'reader'), 10_000);
@@ -162,15 +170,7 @@ async function underLoad(machines: Machines, year: () => Promise<void>): Promise
   recorder.end();
   const report = checkLinearizability(history);
   expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
-  expect(gap, 'without an acknowledged write').toBeLessThan(LONGEST_GAP_MS);
   await expectEqualStates(machines);
-}
-
-function longestGapMs(history: readonly RecordedOperation[]): number {
-  const writes = history.filter(({ op, outcome }) => outcome === 'ok' && op !== 'get' && op !== 'range');
-  const times = writes.map((operation) => operation.return ?? 0).toSorted((a, b) => a - b);
-  const gaps = times.map((time, at) => (time - (times[at - 1] ?? time)) / 1_000);
-  return Math.round(Math.max(0, ...gaps));
 }
 
 async function expectEqualStates(machines: Machines): Promise<void> {
