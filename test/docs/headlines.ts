@@ -35,7 +35,8 @@ function headlinesOf(results: string): readonly Headline[] {
   });
   const putsPerSecond = firstFigureIn(cellOf(results, 'throughput', '3 | put | 64 / 64 |', 'ops/s'));
   return [
-    ['puts, 1 client', '写入，1 个客户端', rate('throughput', 'put', 1)],
+    ['puts, 1 client, new cluster', '写入，1 个客户端，刚启动的集群', rate('cold', 'the first 2,500 puts', 1)],
+    ['puts, 1 client, warm cluster', '写入，1 个客户端，已预热的集群', rate('throughput', 'put', 1)],
     [
       'puts, 64 clients',
       '写入，64 个客户端',
