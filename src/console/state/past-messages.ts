@@ -3,6 +3,7 @@
  * an election are matched by term, sender and receiver.
  */
 
+import { namesNewLeader, parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { rowsAt, type TraceRow } from '../../ops/cluster/trace/message-log.ts';
 import { awaitsFirstCommit } from './outage.ts';
@@ -23,7 +24,7 @@ function keysOfRow(row: TraceRow): { readonly begun: readonly string[]; readonly
     const { node, role, term, reason } = row;
     if (role.endsWith('candidate'))
       return { begun: [role === 'candidate' ? `vote ${term} ${node}` : `pre-vote ${term + 1} ${node}`], ended: [] };
-    const isLed = role === 'leader' || / leads( term \d+)?$/.test(reason);
+    const isLed = role === 'leader' || namesNewLeader(parseElectionReason(reason).kind);
     return { begun: [isLed ? `led ${term} ${node}` : `role ${term} ${node} ${reason}`], ended: [] };
   }
   const { kind, from, to, fields } = row.message;

@@ -3,6 +3,7 @@
  * each name that the lesson uses.
  */
 import type { NodeId } from '../../base/brand.ts';
+import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 
@@ -125,7 +126,7 @@ export class LessonFacts {
     const [first] = this.#eventsOf('election')
       .filter(({ at }) => at >= from)
       .sort((a, b) => a.at - b.at);
-    return first?.event.reason.endsWith(' seems to be gone') === true;
+    return first !== undefined && parseElectionReason(first.event.reason).kind === 'leader-gone';
   }
 
   /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */

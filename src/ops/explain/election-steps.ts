@@ -1,12 +1,13 @@
 /** Chooses the steps of an election that are worth showing, and gives each a sentence that uses nothing later than the step. */
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
-import { formatElectionReason, parseLeaderLoss } from '../../base/text/election-reason.ts';
+import { findLeaderLoss, formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { type Election, listElections } from './elections.ts';
 import { type ClusterEventOfRaftType, isCandidacy, isRaftEventOfType } from './explanation-context.ts';
+import { type ProcessStop, parseProcessStop } from './node-texts.ts';
 
 export interface ElectionStep {
   readonly type: 'loss' | 'note' | 'request' | 'reply' | 'victory' | 'followers' | 'commit';
@@ -42,7 +43,12 @@ export const REFUSAL_RULES: Readonly<Record<VoteRefusalReason, readonly [clause:
   'storage-stalled': ['its disk does not respond, so it cannot store a vote', 'disk is stuck'],
 };
 
-const PROCESS_ENDS: Readonly<Record<string, string>> = { killed: 'is killed', paused: 'is paused', not: 'no longer answers' };
+const PROCESS_ENDS: Readonly<Record<ProcessStop, string>> = {
+  killed: 'is killed',
+  paused: 'is paused',
+  ended: 'stops',
+  unreachable: 'no longer answers',
+};
 
 /** Empty if the nodes report no candidacies, as with etcd. The last step of a won election is its first commit. */
 export function listElectionSteps(election: Election, voters: number): readonly ElectionStep[] {
@@ -108,7 +114,9 @@ function* describeLoss({ loss, former, events, requests, before }: Context): Gen
   if (loss !== null) yield describeCause(loss, former);
   const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
   const [early, candidacy] = [before(requests[0] ?? (events[0] as ClusterEvent)), requests.find(isCandidacy)];
-  const closed = roles.filter((event) => early.includes(event) && event.raft.reason.startsWith('the connection to'));
+  const closed = roles.filter(
+    (event) => early.includes(event) && parseElectionReason(event.raft.reason).kind === 'connection-closed',
+  );
   const [nodes, last] = [closed.map(({ node }) => node), closed.at(-1)];
   if (last !== undefined) {
     const text = `${clause(nodes, 'notice')} that the connection to the leader has closed.`;
@@ -117,7 +125,10 @@ function* describeLoss({ loss, former, events, requests, before }: Context): Gen
   const resigned = roles.find(({ node, raft }) => node === former?.leader && raft.term === former.term);
   if (resigned !== undefined && (candidacy === undefined || before(candidacy).includes(resigned))) {
     const { node, raft } = resigned;
-    const why = raft.reason.startsWith('no majority') ? 'it no longer hears a majority' : formatElectionReason(raft.reason, node);
+    const why =
+      parseElectionReason(raft.reason).kind === 'majority-silent'
+        ? 'it no longer hears a majority'
+        : formatElectionReason(raft.reason, node);
     yield step('note', resigned, [node], `${node} steps down`, `The leader ${node} steps down: ${why}.`);
   }
 }
@@ -132,7 +143,7 @@ function describeCause(loss: ClusterEvent, former: Election['former']): Election
     const sentence = `The leader ${node} transfers its leadership: it tells ${raft.to} to start an election at once.`;
     return step('request', loss, [node, raft.to], `${node} transfers to ${raft.to}`, sentence);
   }
-  const end = PROCESS_ENDS[text.split(' ')[0] ?? ''] ?? 'stops';
+  const end = PROCESS_ENDS[parseProcessStop(loss) ?? 'ended'];
   return step('loss', loss, [node], `the leader ${node} ${end}`, `The leader ${node} ${end}, so its heartbeats stop.`);
 }
 
@@ -184,8 +195,8 @@ function* describePreVotes({ requests: [first], replies, former, needs }: Contex
 
 function explainPreVote({ node, raft }: Request, former: Election['former']): string {
   if (former === null && raft.term === 1) return `${node} finds no leader in the new cluster`;
-  if (raft.reason === 'asked to') return `${node} is told to campaign`;
-  const loss = parseLeaderLoss(raft.reason, node);
+  if (parseElectionReason(raft.reason).kind === 'requested') return `${node} is told to campaign`;
+  const loss = findLeaderLoss({ node, raft });
   if (loss === null || loss.leader === node) return `${node} has no leader`;
   return loss.silenceMs > 0
     ? `${node} has not heard ${loss.leader} for ${loss.silenceMs} ms`
@@ -256,7 +267,8 @@ function* describeLosers({ events, requests, victory, needs, before }: Context):
       continue;
     }
     const count = listSupporters(before(end), node).length + 1;
-    const refusers = /^refused by (.+)/.exec(raft.reason)?.[1]?.split(', ');
+    const reason = parseElectionReason(raft.reason);
+    const refusers = reason.kind === 'refused' ? reason.voters : undefined;
     const late = `it has only ${count} of the ${needs} votes that it needs when it learns that ${victory.node} has won`;
     const other = raft.leader === null ? formatElectionReason(raft.reason, node) : late;
     const why =

@@ -62,6 +62,16 @@ export function actionTypeOf({ action, text }: ClusterEvent): string | undefined
   return / "?client(?:s\b|:)/.test(text) ? 'client-link' : undefined;
 }
 
+export type ProcessStop = 'killed' | 'paused' | 'unreachable' | 'ended';
+
+/** How a node has stopped, according to an event of its process; null for any other event. */
+export function parseProcessStop({ kind, severity, text }: ClusterEvent): ProcessStop | null {
+  if (kind !== 'process' || severity === 'info') return null;
+  if (text.startsWith('killed')) return 'killed';
+  if (text.startsWith('paused')) return 'paused';
+  return text === 'not reachable' ? 'unreachable' : 'ended';
+}
+
 export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
 
 export interface LoggedCommands {

@@ -1,7 +1,7 @@
 /** Explains why an election started and how it ended. */
 
 import type { NodeId } from '../../base/brand.ts';
-import { formatElectionReason } from '../../base/text/election-reason.ts';
+import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
 import { formatRoundedTime } from '../../base/text/measured-time.ts';
 import { citeManualPage } from '../../base/text/package-paths.ts';
 import { formatPastTime, joinWithConjunction } from '../../base/text/wording.ts';
@@ -73,10 +73,11 @@ function explainCandidacy(context: ExplanationContext, candidacy: ClusterEventOf
   );
   const reason = election !== undefined && isRaftEventOfType(election, 'election') ? election.raft.reason : candidacy.raft.reason;
   const started = `${candidacy.node} started an election at ${formatPastTime(candidacy.time, context.wall)}`;
+  const { kind } = parseElectionReason(reason);
   // Both `start` and `elect` ask a node to campaign, and the node reports the same reason.
-  if (reason === 'asked to' && candidacy.raft.term === 1) return `${started}: the cluster was new, and had no leader yet.`;
+  if (kind === 'requested' && candidacy.raft.term === 1) return `${started}: the cluster was new, and had no leader yet.`;
   const cause =
-    reason === 'nobody won the election'
+    kind === 'vote-timeout'
       ? `it knew of no winner in term ${candidacy.raft.term - 1}`
       : formatElectionReason(reason, candidacy.node);
   return `${started}${cause === '' ? '' : `: ${cause}`}.`;

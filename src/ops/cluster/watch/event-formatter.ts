@@ -1,7 +1,7 @@
 /** Describes Raft events as text. Remembers candidates and leaders, to describe how an election ended. */
 
 import type { NodeId, Term } from '../../../base/brand.ts';
-import { formatElectionReason } from '../../../base/text/election-reason.ts';
+import { formatElectionReason, namesNewLeader, parseElectionReason } from '../../../base/text/election-reason.ts';
 import type { RaftEvent, VoteRefusalReason } from '../../../store/raft/messages.ts';
 import type { ClusterEvent } from '../driver.ts';
 
@@ -85,13 +85,14 @@ export class EventFormatter {
         this.#leaders.set(node, term);
         return info('role', this.#describeWin(node, time, term, voters));
       case 'follower': {
+        const { kind } = parseElectionReason(reason);
         // The event that names the new leader follows, and says it all.
-        if (leader === null && !led && reason.endsWith(' leads')) return null;
+        if (leader === null && !led && kind === 'rival-won') return null;
         if (leader === null && led) return info('role', stepsDown, 'warn');
-        if (leader === null && reason.endsWith(` in term ${term}`))
+        if (leader === null && (kind === 'newer-term' || kind === 'newer-candidate'))
           return info('role', `enters term ${term}${because(reason, node)}`);
         const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
-        const text = reason.startsWith(`${leader} leads`) ? what : `${what}${because(reason, node)}`;
+        const text = leader !== null && namesNewLeader(kind) ? what : `${what}${because(reason, node)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
       }
       case 'learner':
