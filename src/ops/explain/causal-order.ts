@@ -4,6 +4,7 @@
  * followers. Events that do not depend on each other stay in the order of time.
  */
 
+import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { isCandidacy, isRaftEventOfType, isVictory } from './explanation-context.ts';
@@ -21,14 +22,15 @@ const MAX_CAUSE_DELAY_MS = 60_000;
 
 /** `entries` are sorted by the times of their events. In the result, no entry has an earlier `time` than its causes. */
 export function orderByCause<Entry extends TimedEvent>(entries: readonly Entry[]): readonly Entry[] {
-  const causesOf = indexCauses(entries.map(({ event }) => event));
+  const index = indexEvents(entries.map(({ event }) => event));
   const waiting = new Map(entries.map((entry) => [entry.event, entry]));
   const placed = new Map<ClusterEvent, Entry>();
+  /** Places an event after its causes, and returns its new time. */
   const place = (event: ClusterEvent): number => {
     const entry = waiting.get(event);
     if (entry === undefined) return placed.get(event)?.time ?? Number.NEGATIVE_INFINITY;
     waiting.delete(event);
-    const causes = causesOf(event).filter(({ time }) => time <= event.time + MAX_CAUSE_DELAY_MS);
+    const causes = listCauses(index, event).filter(({ time }) => time <= event.time + MAX_CAUSE_DELAY_MS);
     const time = Math.max(entry.time, ...causes.map(place));
     placed.set(event, time === entry.time ? entry : { ...entry, time });
     return time;
@@ -43,61 +45,96 @@ export const sortByCause = (events: readonly ClusterEvent[]): readonly ClusterEv
 
 /** The term that a node is in at an event of an election. The events of a pre-vote name the term that it would enter. */
 export function termAt({ raft }: ClusterEvent): number | null {
-  if (raft?.type === 'election' || raft?.type === 'vote-received') return raft.term - Number(raft.preVote);
+  if (raft?.type === 'election' || raft?.type === 'vote-received') return raft.preVote ? raft.term - 1 : raft.term;
   return raft?.type === 'role' ? raft.term : null;
 }
 
 /** The fault, the end of a process or the transfer because of which a node reports that it has lost its leader. */
 export function findLoss(events: readonly ClusterEvent[], report: ClusterEvent): ClusterEvent | null {
-  const [{ node, time }, loss] = [report, findLeaderLoss(report)];
+  const { node } = report;
+  const loss = findLeaderLoss(report);
   if (loss === null || node === null) return null;
-  const distanceOf = (event: ClusterEvent): number => Math.abs(event.time - (time - loss.silenceMs));
-  const causes = events.filter(
-    (event) =>
-      distanceOf(event) <= CLOCK_TOLERANCE_MS &&
-      event.raft?.type !== 'role' &&
-      (endsLeadership(event, loss.leader) || (event.kind === 'fault' && endsLeadership(event, node))),
-  );
+  const lostAt = report.time - loss.silenceMs;
+  const distanceOf = (event: ClusterEvent): number => Math.abs(event.time - lostAt);
+  const causes = events.filter((event) => distanceOf(event) <= CLOCK_TOLERANCE_MS && separates(event, node, loss.leader));
   // A kill is reported twice with one time. The second report is the end of the process.
   return causes.toReversed().sort((a, b) => distanceOf(a) - distanceOf(b))[0] ?? null;
 }
 
-function indexCauses(events: readonly ClusterEvent[]): (event: ClusterEvent) => readonly ClusterEvent[] {
-  const reported = events.filter(({ raft }) => raft !== undefined);
-  const byNode = Map.groupBy(reported, ({ node }) => node);
-  const previous = new Map([...byNode.values()].flatMap((own) => own.map((event, i) => [event, own[i - 1]] as const)));
-  const losses = events.filter(({ kind, raft }) => kind === 'fault' || kind === 'process' || raft?.type === 'transfer');
-  const ballots = Map.groupBy(reported.filter(isBallot), termAt);
-  const victories = Map.groupBy(reported.filter(isVictory), termAt);
+/** Whether an event can take a node's leader away. A change of role is only the result of such an event. */
+function separates(event: ClusterEvent, node: NodeId, leader: NodeId): boolean {
+  if (event.raft?.type === 'role') return false;
+  const isFaultOfNode = event.kind === 'fault' && endsLeadership(event, node);
+  return isFaultOfNode || endsLeadership(event, leader);
+}
 
-  const inOtherNodes = (event: ClusterEvent): readonly (ClusterEvent | undefined)[] => {
-    const term = termAt(event);
-    const own = ballots.get(term) ?? [];
-    if (isVictory(event)) return own.filter(({ time }) => time <= event.time + CLOCK_TOLERANCE_MS);
-    if (isRaftEventOfType(event, 'role') && event.raft.leader !== null) return [victories.get(term)?.[0]];
-    if (isRaftEventOfType(event, 'vote-received') && !event.raft.preVote)
-      return [findEntryIntoTerm(byNode.get(event.raft.from) ?? [], event.raft.term)];
-    // Only a candidate begins a term.
-    const candidacies = own.filter(isCandidacy);
-    return candidacies.some(({ node }) => node === event.node) ? [] : [candidacies[0]];
-  };
-  // The end of a killed process has the time of its fault.
-  const faultsAt = (time: number): readonly ClusterEvent[] =>
-    losses.filter((each) => each.kind === 'fault' && each.time === time);
-  return (event) => {
-    if (event.raft === undefined) return event.kind === 'process' ? faultsAt(event.time) : [];
-    return [previous.get(event), findLoss(losses, event), ...inOtherNodes(event)].filter((cause) => cause != null);
+type EventsBy<Key> = ReadonlyMap<Key | null, readonly ClusterEvent[]>;
+
+interface EventIndex {
+  readonly raftEventsByNode: EventsBy<NodeId>;
+  /** For each Raft event, the one that its node has reported before it. */
+  readonly predecessors: ReadonlyMap<ClusterEvent, ClusterEvent | undefined>;
+  /** Faults, changes of processes and transfers. */
+  readonly disruptions: readonly ClusterEvent[];
+  readonly ballotsByTerm: EventsBy<number>;
+  readonly victoriesByTerm: EventsBy<number>;
+}
+
+function indexEvents(events: readonly ClusterEvent[]): EventIndex {
+  const raftEvents = events.filter(({ raft }) => raft !== undefined);
+  const raftEventsByNode = Map.groupBy(raftEvents, ({ node }) => node);
+  const predecessors = new Map<ClusterEvent, ClusterEvent | undefined>();
+  for (const ownEvents of raftEventsByNode.values()) {
+    for (const [position, event] of ownEvents.entries()) predecessors.set(event, ownEvents[position - 1]);
+  }
+  return {
+    raftEventsByNode,
+    predecessors,
+    disruptions: events.filter(({ kind, raft }) => kind === 'fault' || kind === 'process' || raft?.type === 'transfer'),
+    ballotsByTerm: Map.groupBy(raftEvents.filter(isBallot), termAt),
+    victoriesByTerm: Map.groupBy(raftEvents.filter(isVictory), termAt),
   };
 }
 
-const isBallot = (event: ClusterEvent): boolean =>
-  (event.raft?.type === 'election' || event.raft?.type === 'vote-received') && !event.raft.preVote;
+/** A ballot is a candidacy, or an answer to one. */
+function isBallot({ raft }: ClusterEvent): boolean {
+  return (raft?.type === 'election' || raft?.type === 'vote-received') && !raft.preVote;
+}
 
-/** The last event of a node before it answers a request for its vote in `term`. */
-function findEntryIntoTerm(own: readonly ClusterEvent[], term: number): ClusterEvent | undefined {
-  const at = own.findIndex((event) => (termAt(event) ?? 0) >= term);
-  const first = own[at];
-  if (first === undefined) return own.findLast((event) => termAt(event) !== null);
-  const enters = isCandidacy(first) || (isRaftEventOfType(first, 'role') && first.raft.leader === null);
-  return enters && termAt(first) === term ? first : own[at - 1];
+function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEvent[] {
+  // The end of a killed process has the time of its fault.
+  if (event.kind === 'process') return index.disruptions.filter(({ kind, time }) => kind === 'fault' && time === event.time);
+  if (event.raft === undefined) return [];
+  const causes = [
+    index.predecessors.get(event),
+    findLoss(index.disruptions, event),
+    ...(isVictory(event) ? listBallotsBefore(index, event) : [findCauseInOtherNode(index, event)]),
+  ];
+  return causes.filter((cause) => cause != null);
+}
+
+/** The ballots of the winner's rivals also come before its victory, so that the contest is shown before its result. */
+function listBallotsBefore(index: EventIndex, victory: ClusterEvent): readonly ClusterEvent[] {
+  const ballots = index.ballotsByTerm.get(termAt(victory)) ?? [];
+  return ballots.filter(({ time }) => time <= victory.time + CLOCK_TOLERANCE_MS);
+}
+
+function findCauseInOtherNode(index: EventIndex, event: ClusterEvent): ClusterEvent | undefined {
+  const { raft } = event;
+  if (raft?.type === 'role' && raft.leader !== null) return index.victoriesByTerm.get(raft.term)?.[0];
+  if (raft?.type === 'vote-received' && !raft.preVote)
+    return findEntryIntoTerm(index.raftEventsByNode.get(raft.from) ?? [], raft.term);
+  // Only a candidate begins a term.
+  const candidacies = index.ballotsByTerm.get(termAt(event))?.filter(isCandidacy) ?? [];
+  const isCandidate = candidacies.some(({ node }) => node === event.node);
+  return isCandidate ? undefined : candidacies[0];
+}
+
+/** The last event of a voter before it answers a request for its vote in `term`. */
+function findEntryIntoTerm(voterEvents: readonly ClusterEvent[], term: number): ClusterEvent | undefined {
+  const position = voterEvents.findIndex((event) => (termAt(event) ?? 0) >= term);
+  const first = voterEvents[position];
+  if (first === undefined) return voterEvents.findLast((event) => termAt(event) !== null);
+  const entersTerm = isCandidacy(first) || (isRaftEventOfType(first, 'role') && first.raft.leader === null);
+  return entersTerm && termAt(first) === term ? first : voterEvents[position - 1];
 }

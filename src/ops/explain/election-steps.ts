@@ -1,297 +1,252 @@
-/** Chooses the steps of an election that are worth showing, and gives each a sentence that uses nothing later than the step. */
+/**
+ * Chooses the steps of an election that are worth showing. Each `find` function picks some events and says what they show, as a
+ * claim that uses nothing later than its event. election-sentences.ts then puts the claims into words.
+ */
 import type { NodeId } from '../../base/brand.ts';
-import { majority } from '../../base/majority.ts';
-import { findLeaderLoss, formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
-import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
-import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import { findLeaderLoss, parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
+import type { Claim, DefeatCause, PreVoteCause, Tally } from './election-claim.ts';
+import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
+import { describeClaim, type StepDescription } from './election-sentences.ts';
 import { type Election, listElections } from './elections.ts';
-import { type ClusterEventOfRaftType, isCandidacy, isRaftEventOfType } from './explanation-context.ts';
-import { type ProcessStop, parseProcessStop } from './node-texts.ts';
+import { parseProcessStop } from './node-texts.ts';
 
-export interface ElectionStep {
-  readonly type: 'loss' | 'note' | 'request' | 'reply' | 'victory' | 'followers' | 'commit';
+interface Step {
   /** Null for the first commit, which no event reports. */
   readonly event: ClusterEvent | null;
-  /** The nodes that the step is about. The first one acts. */
-  readonly nodes: readonly NodeId[];
-  readonly text: string;
-  /** A few words for a diagram. */
-  readonly label: string;
+  readonly claim: Claim;
 }
 
-type Request = ClusterEventOfRaftType<'election'>;
-type Reply = ClusterEventOfRaftType<'vote-received'>;
+export type ElectionStep = Step & StepDescription;
 
-interface Context extends Election {
-  /** The number of votes that make a majority. */
-  readonly needs: number;
-  readonly requests: readonly Request[];
-  readonly replies: readonly Reply[];
-  /** The election's events before this one. */
-  before(event: ClusterEvent): readonly ClusterEvent[];
-}
-
-/** The rule for each refusal, as a clause and in a few words. */
-export const REFUSAL_RULES: Readonly<Record<VoteRefusalReason, readonly [clause: string, label: string]>> = {
-  'older-term': ['it is already in a newer term', 'newer term'],
-  'leader-is-alive': ['it still hears a leader, and a working leader is not replaced', 'hears a leader'],
-  'lease-may-hold': ["a leader's lease may still depend on its vote", 'bound by a lease'],
-  'already-voted': ['it has already voted, and a node has one vote per term', 'has voted'],
-  repairing: ['it has lost entries, and has no vote until they are restored', 'repairs its log'],
-  'log-behind': ['its own log is newer, and a leader must have every committed entry', 'has a newer log'],
-  'storage-stalled': ['its disk does not respond, so it cannot store a vote', 'disk is stuck'],
-};
-
-const PROCESS_ENDS: Readonly<Record<ProcessStop, string>> = {
-  killed: 'is killed',
-  paused: 'is paused',
-  ended: 'stops',
-  unreachable: 'no longer answers',
-};
+/** If several of these pick the same event, the first one describes it. */
+const STEP_FINDERS: readonly ((record: ElectionRecord) => readonly Step[])[] = [
+  findCause,
+  findClosedConnections,
+  findStepDown,
+  findFailedTerms,
+  findFailedPreVote,
+  findLastingFailure,
+  findFirstPreVote,
+  findCandidacies,
+  findVotes,
+  findRefusals,
+  findLosers,
+  findVictory,
+  findFollowers,
+];
 
 /** Empty if the nodes report no candidacies, as with etcd. The last step of a won election is its first commit. */
-export function listElectionSteps(election: Election, voters: number): readonly ElectionStep[] {
-  const { events, victory } = election;
-  const context: Context = {
-    ...election,
-    needs: majority(voters),
-    requests: events.filter((event) => isRaftEventOfType(event, 'election')),
-    replies: events.filter((event) => isRaftEventOfType(event, 'vote-received')),
-    before: (event) => events.slice(0, events.indexOf(event)),
-  };
-  if (context.requests.length === 0) return [];
-  const all = [describeLoss, describeFailures, describePreVotes, describeVotes, describeLosers, describeVictory].flatMap(
-    (describe) => [...describe(context)],
-  );
-  // An event gets the first sentence that was found for it, but the last follower may also be a loser.
-  const steps = events.flatMap((event) =>
-    all.filter((each) => each.event === event).filter(({ type }, i) => i === 0 || type === 'followers'),
-  );
-  if (victory === null) return steps;
-  const text = `A majority has stored the first entry of ${victory.node}, so it is committed, and writes work.`;
-  return [...steps, { type: 'commit', event: null, nodes: [victory.node], text, label: 'the first entry is committed' }];
+export function listElectionSteps(election: Election, voterCount: number): readonly ElectionStep[] {
+  const record = new ElectionRecord(election, voterCount);
+  if (record.requests.length === 0) return [];
+  const found = STEP_FINDERS.flatMap((find) => find(record));
+  const steps = [...sortByEvent(found, election.events), ...findCommit(election)];
+  const claims = steps.map(({ claim }) => claim);
+  return steps.map((step, index) => {
+    const context = { quorum: record.quorum, earlier: claims.slice(0, index) };
+    return { ...step, ...describeClaim(step.claim, context) };
+  });
 }
 
 /** `events` are ordered by cause. The commit is left out unless an entry of the winner's term is committed. */
 export function listLastElectionSteps(
   events: readonly ClusterEvent[],
-  voters: number,
+  voterCount: number,
   committedTerm: number,
 ): readonly ElectionStep[] {
-  const last = listElections(events).at(-1);
-  const steps = last === undefined ? [] : listElectionSteps(last, voters);
-  return steps.filter(({ type }) => type !== 'commit' || committedTerm >= (last?.victory?.raft.term ?? 0));
+  const election = listElections(events).at(-1);
+  if (election === undefined) return [];
+  return listElectionSteps(election, voterCount).filter(({ claim }) => claim.kind !== 'commit' || claim.term <= committedTerm);
 }
 
-const step = (
-  type: ElectionStep['type'],
-  event: ClusterEvent,
-  nodes: readonly NodeId[],
-  label: string,
-  text: string,
-): ElectionStep => ({
-  type,
-  event,
-  nodes,
-  text,
-  label,
-});
-
-const list = (nodes: readonly string[]): string => joinWithConjunction(nodes.toSorted());
-/** The subject and the verb in the right number: `n1 follows`, `n1 and n2 follow`. */
-const clause = (nodes: readonly string[], verb: string): string => `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
-
-/** The other nodes that have granted the newest request of `node` among `events`. */
-function listSupporters(events: readonly ClusterEvent[], node: NodeId): readonly NodeId[] {
-  const own = events.filter((event) => event.node === node);
-  return own
-    .slice(own.findLastIndex(({ raft }) => raft?.type === 'election') + 1)
-    .flatMap(({ raft }) => (raft?.type === 'vote-received' && raft.granted ? raft.from : []));
+/** An event gets one step, except that the last follower may also be a loser. */
+function sortByEvent(steps: readonly Step[], events: readonly ClusterEvent[]): readonly Step[] {
+  const stepsByEvent = Map.groupBy(steps, ({ event }) => event);
+  return events.flatMap((event) => {
+    const ownSteps = stepsByEvent.get(event) ?? [];
+    return ownSteps.filter(({ claim }, index) => index === 0 || claim.kind === 'followers');
+  });
 }
 
-function* describeLoss({ loss, former, events, requests, before }: Context): Generator<ElectionStep> {
-  if (loss !== null) yield describeCause(loss, former);
-  const roles = events.filter((event) => isRaftEventOfType(event, 'role'));
-  const [early, candidacy] = [before(requests[0] ?? (events[0] as ClusterEvent)), requests.find(isCandidacy)];
-  const closed = roles.filter(
-    (event) => early.includes(event) && parseElectionReason(event.raft.reason).kind === 'connection-closed',
-  );
-  const [nodes, last] = [closed.map(({ node }) => node), closed.at(-1)];
-  if (last !== undefined) {
-    const text = `${clause(nodes, 'notice')} that the connection to the leader has closed.`;
-    yield step('note', last, nodes, `${clause(nodes, 'notice')} it`, text);
-  }
-  const resigned = roles.find(({ node, raft }) => node === former?.leader && raft.term === former.term);
-  if (resigned !== undefined && (candidacy === undefined || before(candidacy).includes(resigned))) {
-    const { node, raft } = resigned;
-    const why =
-      parseElectionReason(raft.reason).kind === 'majority-silent'
-        ? 'it no longer hears a majority'
-        : formatElectionReason(raft.reason, node);
-    yield step('note', resigned, [node], `${node} steps down`, `The leader ${node} steps down: ${why}.`);
-  }
-}
-
-function describeCause(loss: ClusterEvent, former: Election['former']): ElectionStep {
+function findCause({ election: { loss, former } }: ElectionRecord): readonly Step[] {
+  if (loss === null) return [];
   const { node, raft, text } = loss;
-  if (node === null) {
-    const during = former === null ? '' : ` while ${former.leader} leads term ${former.term}`;
-    return step('note', loss, former === null ? [] : [former.leader], `fault: ${text}`, `A fault begins${during}: ${text}.`);
-  }
-  if (raft?.type === 'transfer') {
-    const sentence = `The leader ${node} transfers its leadership: it tells ${raft.to} to start an election at once.`;
-    return step('request', loss, [node, raft.to], `${node} transfers to ${raft.to}`, sentence);
-  }
-  const end = PROCESS_ENDS[parseProcessStop(loss) ?? 'ended'];
-  return step('loss', loss, [node], `the leader ${node} ${end}`, `The leader ${node} ${end}, so its heartbeats stop.`);
+  if (node === null) return [{ event: loss, claim: { kind: 'fault', command: text, former } }];
+  if (raft?.type === 'transfer') return [{ event: loss, claim: { kind: 'transfer', leader: node, successor: raft.to } }];
+  return [{ event: loss, claim: { kind: 'leader-stop', leader: node, how: parseProcessStop(loss) ?? 'ended' } }];
 }
 
-/** Terms without a winner, and pre-votes that find no majority. Of many such rounds, the first and the last are shown. */
-function* describeFailures(context: Context): Generator<ElectionStep> {
-  const { requests, replies, victory, needs, before } = context;
-  const terms = [...Map.groupBy(requests.filter(isCandidacy), ({ raft }) => raft.term)].flatMap(([term, candidacies]) => {
-    const retry = requests.find(({ raft }) => raft.term > term);
-    return retry === undefined ? [] : { term, retry, candidates: candidacies.filter((each) => before(retry).includes(each)) };
+/** One step stands for all nodes that notice the closed connection before any of them campaigns. */
+function findClosedConnections(record: ElectionRecord): readonly Step[] {
+  const reports = record.roleChanges
+    .filter((event) => record.isBefore(event, record.requests[0]))
+    .filter(({ raft }) => parseElectionReason(raft.reason).kind === 'connection-closed');
+  const event = reports.at(-1);
+  if (event === undefined) return [];
+  return [{ event, claim: { kind: 'connection-closed', nodes: listNodes(reports) } }];
+}
+
+/** The former leader gives up before any node has started a new term. */
+function findStepDown(record: ElectionRecord): readonly Step[] {
+  const { former } = record.election;
+  const event = record.roleChanges.find(({ node, raft }) => node === former?.leader && raft.term === former.term);
+  if (event === undefined || !record.isBefore(event, record.candidacies[0])) return [];
+  return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
+}
+
+/** A term has failed when a node asks for a later one. Of many such terms, the first and the last are shown. */
+function findFailedTerms(record: ElectionRecord): readonly Step[] {
+  const terms = new Set(record.candidacies.map(({ raft }) => raft.term));
+  const failures = [...terms].flatMap((term) => {
+    const retry = record.requests.find(({ raft }) => raft.term > term);
+    return retry === undefined ? [] : [{ term, retry }];
   });
-  for (const { term, retry, candidates } of terms.filter((_, i) => i === 0 || i === terms.length - 1)) {
-    const nodes = candidates.map(({ node }) => node);
-    const counts = nodes.map((node) => `${node} has ${listSupporters(before(retry), node).length + 1}`);
-    const cause = nodes.length > 1 ? `The votes of term ${term} are split` : `Term ${term} has no winner yet`;
-    const text = `${cause}: ${joinWithConjunction(counts)} of the ${needs} votes needed, so ${retry.node} tries again.`;
-    yield step('note', retry, [...new Set([retry.node, ...nodes])], `no winner in term ${term}`, text);
-  }
-  const [first] = requests;
-  const [, second] = requests.filter(({ node }) => node === first?.node);
-  if (first?.raft.preVote && second?.raft.preVote && second.raft.term === first.raft.term) {
-    const { node } = first;
-    const reply = replies.find((each) => each.node === node && each.raft.granted && before(second).includes(each));
-    if (reply !== undefined) {
-      const text = `${reply.raft.from} would vote for ${node}, because it does not hear a leader either.`;
-      yield step('reply', reply, [reply.raft.from, node], `${reply.raft.from} would vote for ${node}`, text);
-    }
-    const count = `${listSupporters(before(second), node).length + 1} of the ${needs} pre-votes`;
-    const text = `${node} has only ${count} that it needs, so it starts no new term, and asks again.`;
-    yield step('note', second, [node], `${node} has only ${count}`, text);
-  }
-  const last = requests.at(-1);
-  if (victory === null && last !== undefined && second?.raft.preVote) {
-    const nodes = [...new Set(requests.map(({ node }) => node))];
-    const text = `${clause(nodes, 'keep')} asking, but no node can win without ${needs} votes.`;
-    yield step('note', last, nodes, `no majority after ${requests.length} attempts`, text);
-  }
+  return failures
+    .filter((_, index) => index === 0 || index === failures.length - 1)
+    .map(({ term, retry }) => ({ event: retry, claim: claimFailedTerm(record, term, retry) }));
 }
 
-/** The first node that asks, and one refusal for each rule. */
-function* describePreVotes({ requests: [first], replies, former, needs }: Context): Generator<ElectionStep> {
-  if (first?.raft.preVote && needs > 1) {
-    const text = `${explainPreVote(first, former)}, and asks whether the others would vote for it (a pre-vote).`;
-    yield step('request', first, [first.node], `${first.node} asks for pre-votes`, text);
-  }
-  const refused = replies.filter(({ raft }) => raft.preVote && !raft.granted);
-  for (const [event] of Map.groupBy(refused, ({ raft }) => raft.refusal).values())
-    if (event !== undefined) yield describeRefusal(event, []);
+function claimFailedTerm(record: ElectionRecord, term: number, retry: Request): Claim {
+  const candidacies = record.candidacies.filter((event) => event.raft.term === term && record.isBefore(event, retry));
+  const tallies = candidacies.map((candidacy) => countUntil(record, candidacy, retry));
+  const isSplit = tallies.length > 1;
+  return { kind: 'failed-term', term, tallies, isSplit, nextCandidate: retry.node };
 }
 
-function explainPreVote({ node, raft }: Request, former: Election['former']): string {
-  if (former === null && raft.term === 1) return `${node} finds no leader in the new cluster`;
-  if (parseElectionReason(raft.reason).kind === 'requested') return `${node} is told to campaign`;
-  const loss = findLeaderLoss({ node, raft });
-  if (loss === null || loss.leader === node) return `${node} has no leader`;
-  return loss.silenceMs > 0
-    ? `${node} has not heard ${loss.leader} for ${loss.silenceMs} ms`
-    : `${node} has drawn the shortest random delay`;
+/** If the first pre-vote finds no majority, one granted answer is shown, and then the next attempt. */
+function findFailedPreVote(record: ElectionRecord): readonly Step[] {
+  const [first, second] = listRequestsOfFirstNode(record);
+  if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term) return [];
+  const failure: Step = { event: second, claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) } };
+  const reply = record.listReplies(first.node, second).find(({ raft }) => raft.granted);
+  if (reply === undefined) return [failure];
+  const claim: Claim = { kind: 'pre-vote', voter: reply.raft.from, candidate: reply.node, term: reply.raft.term };
+  return [{ event: reply, claim }, failure];
 }
 
-function describeRefusal(event: Reply, before: readonly ClusterEvent[]): ElectionStep {
-  const { node, raft } = event;
-  const [rule, label] = (raft.refusal && REFUSAL_RULES[raft.refusal]) ?? ['it gives no reason', 'no reason'];
-  const chosen = before.find(
-    (each) =>
-      (isCandidacy(each) && each.node === raft.from && each.raft.term === raft.term) ||
-      (isVote(each) && each.raft.granted && each.raft.from === raft.from && each.raft.term === raft.term),
-  )?.node;
-  const why = chosen == null ? rule : rule.replace('already voted', `voted for ${chosen === raft.from ? 'itself' : chosen}`);
-  const refusal = `${raft.from} ${raft.preVote ? 'would not vote for' : 'refuses'} ${node}`;
-  return step('reply', event, [raft.from, node], `${raft.from} refuses ${node}: ${label}`, `${refusal}: ${why}.`);
+/** The last step of an election that is still undecided after several attempts. */
+function findLastingFailure(record: ElectionRecord): readonly Step[] {
+  const { election, requests } = record;
+  const [, secondAttempt] = listRequestsOfFirstNode(record);
+  const event = requests.at(-1);
+  if (election.victory !== null || event === undefined || !secondAttempt?.raft.preVote) return [];
+  const candidates = listNodes(requests);
+  return [{ event, claim: { kind: 'no-majority', candidates, attempts: requests.length } }];
 }
 
-const isVote = (event: ClusterEvent): event is Reply => isRaftEventOfType(event, 'vote-received') && !event.raft.preVote;
-
-/** The candidacies and votes of the first and the last term. */
-function* describeVotes({ requests, replies, needs, before }: Context): Generator<ElectionStep> {
-  const candidacies = requests.filter(isCandidacy);
-  const terms = candidacies.map(({ raft }) => raft.term);
-  const isShown = ({ raft }: Request | Reply): boolean => raft.term === Math.min(...terms) || raft.term === Math.max(...terms);
-  for (const event of candidacies.filter(isShown)) {
-    const { node, raft } = event;
-    const supporters = listSupporters(before(event), node);
-    const cause =
-      supporters.length === 0 ? '' : `With ${supporters.length === 1 ? 'a pre-vote' : 'pre-votes'} from ${list(supporters)}, `;
-    const rest = needs === 1 ? ' and votes for itself' : ', votes for itself and asks for votes';
-    const text = `${cause}${node} starts term ${raft.term}${rest}.`;
-    yield step('request', event, [node], `${node} asks for votes in term ${raft.term}`, text);
-  }
-  const votes = replies.filter((event) => isVote(event) && isShown(event));
-  const granted = votes.filter(({ raft }) => raft.granted);
-  for (const event of granted) {
-    const { node, raft } = event;
-    const count = listSupporters(before(event), node).length + 2;
-    const rule = `: it has not voted in term ${raft.term} yet, and its own log is not newer`;
-    const vote = `${raft.from} votes for ${node}`;
-    const tally = ` by the same rule, so ${node} has ${count < needs ? `${count} of ` : ''}the ${needs} votes that it needs`;
-    const text = `${vote}${event === granted[0] ? rule : tally}.`;
-    yield step('reply', event, [raft.from, node], vote, text);
-  }
-  const refused = votes.filter(({ raft }) => !raft.granted);
-  for (const [event] of Map.groupBy(refused, ({ raft }) => `${raft.term} ${raft.refusal}`).values())
-    if (event !== undefined) yield describeRefusal(event, before(event));
+function listRequestsOfFirstNode({ requests }: ElectionRecord): readonly Request[] {
+  return requests.filter(({ node }) => node === requests[0]?.node);
 }
 
-/** Why the winner's rivals do not lead. Without a rival candidate, that is the first node that gives up its pre-vote. */
-function* describeLosers({ events, requests, victory, needs, before }: Context): Generator<ElectionStep> {
-  if (victory === null) return;
-  const { term } = victory.raft;
-  const newest = [...new Map(requests.map((event) => [event.node, event])).values()];
-  const rivals = newest.filter(({ node, raft }) => node !== victory.node && raft.term === term);
-  const ends = rivals.flatMap((request) => {
-    const end = events.slice(events.indexOf(request)).find(({ node, raft }) => node === request.node && raft?.type === 'role');
-    return end !== undefined && isRaftEventOfType(end, 'role') && end.raft.term === term ? { request, end } : [];
+function findFirstPreVote({ election, requests, quorum }: ElectionRecord): readonly Step[] {
+  const [event] = requests;
+  if (!event?.raft.preVote || quorum === 1) return [];
+  return [{ event, claim: { kind: 'pre-vote-request', candidate: event.node, cause: classifyPreVote(event, election) } }];
+}
+
+function classifyPreVote(request: Request, { former }: Election): PreVoteCause {
+  if (former === null && request.raft.term === 1) return { kind: 'new-cluster' };
+  if (parseElectionReason(request.raft.reason).kind === 'requested') return { kind: 'requested' };
+  const loss = findLeaderLoss(request);
+  if (loss === null || loss.leader === request.node) return { kind: 'no-leader' };
+  return loss.silenceMs > 0 ? { kind: 'silence', ...loss } : { kind: 'shortest-delay' };
+}
+
+/** Candidacies and votes are shown only for the first and the last term. */
+function keepShownTerms<Event extends Request | Reply>(record: ElectionRecord, events: readonly Event[]): readonly Event[] {
+  const terms = record.candidacies.map(({ raft }) => raft.term);
+  const shownTerms = [Math.min(...terms), Math.max(...terms)];
+  return events.filter(({ raft }) => shownTerms.includes(raft.term));
+}
+
+function findCandidacies(record: ElectionRecord): readonly Step[] {
+  return keepShownTerms(record, record.candidacies).map((event) => {
+    const supporters = record.listSupporters(event.node, event);
+    return { event, claim: { kind: 'candidacy', candidate: event.node, term: event.raft.term, supporters } };
   });
-  const candidates = ends.filter(({ request }) => isCandidacy(request));
-  for (const { request, end } of candidates.length > 0 ? candidates : ends.slice(0, 1)) {
-    const { node, raft } = end;
-    if (request.raft.preVote) {
-      const text = `${node} has asked for pre-votes too, but gives up: another node was faster, and has started term ${term}.`;
-      yield step('note', end, [node], `${node} is too late, and gives up`, text);
-      continue;
-    }
-    const count = listSupporters(before(end), node).length + 1;
-    const reason = parseElectionReason(raft.reason);
-    const refusers = reason.kind === 'refused' ? reason.voters : undefined;
-    const late = `it has only ${count} of the ${needs} votes that it needs when it learns that ${victory.node} has won`;
-    const other = raft.leader === null ? formatElectionReason(raft.reason, node) : late;
-    const why =
-      refusers === undefined ? other : `${clause(refusers, 'refuse')} it, so it cannot get the ${needs} votes that it needs`;
-    yield step('note', end, [node], `${node} loses`, `${node} loses: ${why}.`);
-  }
 }
 
-function* describeVictory({ events, victory, requests, before }: Context): Generator<ElectionStep> {
-  if (victory === null) return;
-  const { node, raft } = victory;
-  const voters = listSupporters(before(victory), node);
-  const votes =
-    voters.length === 0
-      ? 'its own vote is enough'
-      : `its own vote and ${voters.length === 1 ? 'that' : 'those'} of ${list(voters)} are a majority`;
-  const label = `${node} wins with ${formatCountWithNoun(voters.length + 1, 'vote')}`;
-  yield step('victory', victory, [node, ...voters], label, `${node} wins term ${raft.term}: ${votes}.`);
-  const follows = events.filter((event) => event.node !== node && event.raft?.type === 'role' && event.raft.leader === node);
-  const nodes = [...new Set(follows.flatMap((event) => event.node ?? []))];
-  const last = follows.at(-1);
-  if (last === undefined) return;
-  const hasRival = requests.some((request) => request.node !== node);
-  const text = `${clause(nodes, 'follow')} ${node}${hasRival ? ' as soon as its first append arrives' : ', which was the only node that asked for votes'}.`;
-  yield step('followers', last, nodes, `${node} sends its first append`, text);
+function findVotes(record: ElectionRecord): readonly Step[] {
+  const votes = record.replies.filter(({ raft }) => raft.granted && !raft.preVote);
+  return keepShownTerms(record, votes).map((event) => {
+    const { from: voter, term } = event.raft;
+    const supporters = [...record.listSupporters(event.node, event), voter];
+    return { event, claim: { kind: 'vote', voter, candidate: event.node, term, supporters } };
+  });
+}
+
+/** Each rule is shown once for all pre-votes, and once for the votes of a term. */
+function findRefusals(record: ElectionRecord): readonly Step[] {
+  const refusals = record.replies.filter(({ raft }) => !raft.granted);
+  const ofPreVotes = refusals.filter(({ raft }) => raft.preVote);
+  const ofVotes = keepShownTerms(record, refusals).filter(({ raft }) => !raft.preVote);
+  const groups = [
+    ...Map.groupBy(ofPreVotes, ({ raft }) => raft.refusal).values(),
+    ...Map.groupBy(ofVotes, ({ raft }) => `${raft.term} ${raft.refusal}`).values(),
+  ];
+  return groups.flatMap((group) => group.slice(0, 1)).map((event) => ({ event, claim: claimRefusal(record, event) }));
+}
+
+function claimRefusal(record: ElectionRecord, reply: Reply): Claim {
+  const { from: voter, term, preVote: isPreVote, refusal: rule } = reply.raft;
+  const votedFor = isPreVote ? null : (record.findKnownVotes(term, reply).get(voter) ?? null);
+  return { kind: 'refusal', voter, candidate: reply.node, term, isPreVote, rule, votedFor };
+}
+
+/** Why the winner's rivals do not lead. Without a rival candidate, the first node that gives up its pre-vote is shown. */
+function findLosers(record: ElectionRecord): readonly Step[] {
+  const { victory } = record.election;
+  if (victory === null) return [];
+  const lastRequests = new Map(record.requests.map((request) => [request.node, request]));
+  const rivals = [...lastRequests.values()].filter(({ node, raft }) => node !== victory.node && raft.term === victory.raft.term);
+  const steps = rivals.flatMap((request) => findEndOfCampaign(record, request));
+  const defeats = steps.filter(({ claim }) => claim.kind === 'defeat');
+  return defeats.length > 0 ? defeats : steps.slice(0, 1);
+}
+
+function findEndOfCampaign(record: ElectionRecord, request: Request): readonly Step[] {
+  const { term, preVote } = request.raft;
+  const event = record.roleChanges.find((each) => each.node === request.node && record.isBefore(request, each));
+  if (event?.raft.term !== term) return [];
+  if (preVote) return [{ event, claim: { kind: 'withdrawal', candidate: request.node, term } }];
+  return [{ event, claim: { kind: 'defeat', ...countUntil(record, request, event), cause: classifyDefeat(event) } }];
+}
+
+function classifyDefeat({ raft }: RoleChange): DefeatCause {
+  const reason = parseElectionReason(raft.reason);
+  if (reason.kind === 'refused') return { kind: 'refused', voters: reason.voters };
+  return raft.leader === null ? { kind: 'other', reason: raft.reason } : { kind: 'rival-won', winner: raft.leader };
+}
+
+function findVictory(record: ElectionRecord): readonly Step[] {
+  const { victory } = record.election;
+  if (victory === null) return [];
+  const supporters = record.listSupporters(victory.node, victory);
+  return [{ event: victory, claim: { kind: 'victory', candidate: victory.node, term: victory.raft.term, supporters } }];
+}
+
+/** One step stands for all nodes that follow the winner. */
+function findFollowers({ election: { victory }, requests, roleChanges }: ElectionRecord): readonly Step[] {
+  if (victory === null) return [];
+  const leader = victory.node;
+  const reports = roleChanges.filter(({ node, raft }) => node !== leader && raft.leader === leader);
+  const event = reports.at(-1);
+  if (event === undefined) return [];
+  const hasRival = requests.some(({ node }) => node !== leader);
+  return [{ event, claim: { kind: 'followers', leader, term: victory.raft.term, followers: listNodes(reports), hasRival } }];
+}
+
+function findCommit({ victory }: Election): readonly Step[] {
+  if (victory === null) return [];
+  return [{ event: null, claim: { kind: 'commit', leader: victory.node, term: victory.raft.term } }];
+}
+
+/** Counts the granted answers to a request that have arrived before `end`. */
+function countUntil(record: ElectionRecord, { node, raft }: Request, end: ClusterEvent): Tally {
+  return { candidate: node, term: raft.term, supporters: record.listSupporters(node, end) };
+}
+
+function listNodes(events: readonly (Request | RoleChange)[]): readonly NodeId[] {
+  return [...new Set(events.map(({ node }) => node))];
 }

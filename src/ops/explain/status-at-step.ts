@@ -5,48 +5,58 @@
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
-import type { ClusterEvent, ClusterStatus } from '../cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { leaderOf, termOf } from '../cluster/watch/status-store.ts';
 import { isCandidacy, isVictory } from './explanation-context.ts';
 
-/** `isNew` says whether a node's status is older than one of its own events. */
-export function applyRaftEvents(
-  cluster: ClusterStatus,
-  events: readonly ClusterEvent[],
-  isNew: (event: ClusterEvent, status: MemberStatus) => boolean,
-): ClusterStatus {
-  const advance = (start: MemberStatus): MemberStatus => {
-    const end = events.reduce((own, event) => {
-      const { node, raft } = event;
-      if (raft === undefined || node === null) return own;
-      if (node === own.id) return isNew(event, start) ? applyOwnEvent(own, raft) : own;
-      return raft.type === 'vote-received' && raft.from === own.id && !raft.preVote ? applyReply(own, node, raft) : own;
-    }, start);
-    // A status that already shows the result has more details.
-    const isKnown =
-      end.votes === null && (['role', 'term', 'leader', 'votedFor'] as const).every((name) => end[name] === start[name]);
-    return isKnown ? start : end;
-  };
-  const nodes = cluster.nodes.map((node) => {
-    const status = node.status && advance(node.status);
-    if (status === node.status) return node;
-    // The victory of a member of etcd, which reports no log, is noticed long after its first commit.
-    const hasJustWon =
-      status?.role === 'leader' &&
-      status.term !== (node.status?.role === 'leader' ? node.status.term : null) &&
-      status.tail.first > 0;
-    return { ...node, status, ...(hasJustWon && { hasJustWon }) };
-  });
+type VoteReceived = RaftEvent & { readonly type: 'vote-received' };
+
+/** Says whether a node's status is older than one of its own events. */
+type IsNew = (event: ClusterEvent, status: MemberStatus) => boolean;
+
+export function applyRaftEvents(cluster: ClusterStatus, events: readonly ClusterEvent[], isNew: IsNew): ClusterStatus {
+  const nodes = cluster.nodes.map((node) => advanceNode(node, events, isNew));
   const leader = leaderOf(nodes);
   return { ...cluster, nodes, leader, term: termOf(nodes, leader) };
+}
+
+function advanceNode(node: ObservedNode, events: readonly ClusterEvent[], isNew: IsNew): ObservedNode {
+  const recorded = node.status;
+  if (recorded === null) return node;
+  const status = advanceRole(recorded, events, isNew);
+  if (status === recorded) return node;
+  return hasJustWon(recorded, status) ? { ...node, status, hasJustWon: true } : { ...node, status };
+}
+
+function advanceRole(recorded: MemberStatus, events: readonly ClusterEvent[], isNew: IsNew): MemberStatus {
+  let status = recorded;
+  for (const event of events) {
+    const { node, raft } = event;
+    if (raft === undefined || node === null) continue;
+    if (node === status.id && isNew(event, recorded)) status = applyOwnEvent(status, raft);
+    else if (raft.type === 'vote-received' && raft.from === status.id) status = applyOwnReply(status, node, raft);
+  }
+  // A status that already shows the result has more details.
+  return status.votes === null && hasSameRole(status, recorded) ? recorded : status;
+}
+
+function hasSameRole(one: MemberStatus, other: MemberStatus): boolean {
+  return one.role === other.role && one.term === other.term && one.leader === other.leader && one.votedFor === other.votedFor;
+}
+
+function hasJustWon(recorded: MemberStatus, advanced: MemberStatus): boolean {
+  const wasLeading = recorded.role === 'leader' && recorded.term === advanced.term;
+  // The victory of a member of etcd, which reports no log, is noticed long after its first commit.
+  const reportsLog = advanced.tail.first > 0;
+  return advanced.role === 'leader' && !wasLeading && reportsLog;
 }
 
 /** No event reports the new election timer. */
 function enter(own: MemberStatus, role: MemberStatus['role'], term: Term, leader: NodeId | null): MemberStatus {
   if (term < own.term) return own;
-  const kept = term === own.term ? own.votedFor : null;
-  const votedFor = role === 'candidate' || role === 'leader' ? own.id : kept;
-  const votes = role.endsWith('candidate') ? { granted: [own.id], refused: [] } : null;
+  const earlierVote = term === own.term ? own.votedFor : null;
+  const votedFor = role === 'candidate' || role === 'leader' ? own.id : earlierVote;
+  const votes = role === 'candidate' || role === 'pre-candidate' ? { granted: [own.id], refused: [] } : null;
   return { ...own, role, term, leader, votedFor, votes, election: null, peers: [], transferTo: null };
 }
 
@@ -55,15 +65,21 @@ function applyOwnEvent(own: MemberStatus, raft: RaftEvent): MemberStatus {
   // The events of a pre-vote name the term that the node would enter.
   if (raft.type === 'election')
     return raft.preVote ? enter(own, 'pre-candidate', asTerm(raft.term - 1), null) : enter(own, 'candidate', raft.term, null);
-  if (raft.type !== 'vote-received' || own.votes === null) return own;
-  if (own.role !== (raft.preVote ? 'pre-candidate' : 'candidate') || own.term !== raft.term - Number(raft.preVote)) return own;
+  return raft.type === 'vote-received' ? countReply(own, raft) : own;
+}
+
+function countReply(own: MemberStatus, raft: VoteReceived): MemberStatus {
+  const askingRole = raft.preVote ? 'pre-candidate' : 'candidate';
+  const askingTerm = raft.preVote ? raft.term - 1 : raft.term;
+  if (own.votes === null || own.role !== askingRole || own.term !== askingTerm) return own;
   const list = raft.granted ? 'granted' : 'refused';
   return { ...own, votes: { ...own.votes, [list]: [...new Set([...own.votes[list], raft.from])] } };
 }
 
 /** A follower's new term and its vote are not recorded, so they are known only when its reply reaches the candidate. */
-function applyReply(own: MemberStatus, candidate: NodeId, raft: RaftEvent & { type: 'vote-received' }): MemberStatus {
-  if (!raft.granted && raft.refusal !== 'already-voted' && raft.refusal !== 'log-behind') return own;
+function applyOwnReply(own: MemberStatus, candidate: NodeId, raft: VoteReceived): MemberStatus {
+  const hasAdoptedTerm = raft.granted || raft.refusal === 'already-voted' || raft.refusal === 'log-behind';
+  if (raft.preVote || !hasAdoptedTerm) return own;
   const entered = raft.term > own.term ? enter(own, 'follower', raft.term, null) : own;
   return raft.granted && raft.term === entered.term ? { ...entered, votedFor: candidate } : entered;
 }
@@ -81,9 +97,11 @@ export function showsEvent({ nodes }: ClusterStatus, event: ClusterEvent): boole
 
 /** A winner appends an empty entry at once. It is added if the `later` status of that node has it right after its known log. */
 export function withFirstEntry(own: MemberStatus, later: MemberStatus): MemberStatus {
-  const at = own.lastIndex + 1 - later.tail.first;
-  if (later.tail.terms[at] !== own.term || (later.tail.terms[at - 1] ?? 0) !== own.lastTerm) return own;
-  const tail = { first: later.tail.first, terms: later.tail.terms.slice(0, at + 1) };
+  const { first, terms } = later.tail;
+  const position = own.lastIndex + 1 - first;
+  const continuesOwnLog = (terms[position - 1] ?? 0) === own.lastTerm;
+  if (terms[position] !== own.term || !continuesOwnLog) return own;
+  const tail = { first, terms: terms.slice(0, position + 1) };
   return { ...own, lastIndex: asLogIndex(own.lastIndex + 1), lastTerm: own.term, tail };
 }
 
@@ -92,7 +110,8 @@ export const afterRestart = (last: MemberStatus): MemberStatus => enter(last, 'f
 
 /** Before the first election, every node is a follower in term 0 and has an empty log. */
 export function beforeFirstElection(cluster: ClusterStatus, time: number): ClusterStatus {
-  const [zero, term] = [asLogIndex(0), asTerm(0)];
+  const zero = asLogIndex(0);
+  const term = asTerm(0);
   const log = {
     lastIndex: zero,
     lastTerm: term,
@@ -111,9 +130,11 @@ export function beforeFirstElection(cluster: ClusterStatus, time: number): Clust
 
 /** The term of the newest entry that a node knows to be committed. Without its log, that is taken to be its own term. */
 export function findCommittedTerm({ nodes }: ClusterStatus): number {
-  const termOfCommit = ({ commitIndex, tail, term, lastTerm }: MemberStatus): number => {
-    if (tail.first === 0) return term;
-    return commitIndex === 0 ? 0 : (tail.terms[Math.max(0, commitIndex - tail.first)] ?? lastTerm);
-  };
   return Math.max(0, ...nodes.map(({ status }) => (status === null ? 0 : termOfCommit(status))));
+}
+
+function termOfCommit({ commitIndex, tail, term, lastTerm }: MemberStatus): number {
+  if (tail.first === 0) return term;
+  if (commitIndex === 0) return 0;
+  return tail.terms[Math.max(0, commitIndex - tail.first)] ?? lastTerm;
 }

@@ -45,10 +45,7 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
     (event): event is ClusterEventOfRaftType<'vote-received'> =>
       isRaftEventOfType(event, 'vote-received') && event.node === leader && !event.raft.preVote && event.raft.term === term,
   );
-  const from = votes.filter(({ raft }) => raft.granted).map(({ raft }) => raft.from);
-  const isAlone = context.status.nodes.length === 1;
-  const unnamed = isAlone ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
-  const voters = from.length === 0 ? unnamed : `${joinWithConjunction(from)} voted for it`;
+  const voters = describeVoters(context, votes);
   const took = candidacy === null ? '' : `, ${formatRoundedTime(won.time - candidacy.time)} after it started the election`;
   const description = won.raft.reason === '' ? [] : [`The cause: ${formatElectionReason(won.raft.reason, leader)}.`];
   const cause =
@@ -58,6 +55,12 @@ export function explainElectionWin(context: ExplanationContext, leader: NodeId, 
     `${leader} won term ${term} ${formatEventTime(context, won.time)}${took}: ${voters}.`,
     ...explainVoteRefusals(votes),
   ];
+}
+
+function describeVoters(context: ExplanationContext, replies: readonly ClusterEventOfRaftType<'vote-received'>[]): string {
+  const supporters = replies.filter(({ raft }) => raft.granted).map(({ raft }) => raft.from);
+  if (supporters.length > 0) return `${joinWithConjunction(supporters)} voted for it`;
+  return context.status.nodes.length === 1 ? 'its own vote was enough' : 'which nodes voted for it is not recorded';
 }
 
 /** The events of a node since it last had a leader. Its earlier attempts to be elected have ended. */
@@ -96,16 +99,20 @@ function endOfLeadership(
     .toSorted((a, b) => b.raft.term - a.raft.term || a.time - b.time);
   const leader = before?.raft.leader ?? null;
   if (before === undefined || leader === null) return [];
-  const next = before.raft.term + 1;
-  const gap = next === term - 1 ? `term ${next}` : `terms ${next} to ${term - 1}`;
-  const led = `${leader} led term ${before.raft.term}`;
-  const previous = next === term ? `${led} before.` : `${led}. No leader of ${gap} is recorded.`;
+  const previous = describeFormerLeader(leader, before.raft.term, term);
   const end = context.events.findLast(
     (event) => event.time >= before.time && event.time <= candidacy.time && endsLeadership(event, leader),
   );
   if (end === undefined) return [previous];
   const description = end.node === null ? end.text : `${end.node} ${end.text}`;
   return [`${previous} This happened ${formatRoundedTime(candidacy.time - end.time)} before the election: ${description}.`];
+}
+
+function describeFormerLeader(leader: NodeId, ledTerm: number, newTerm: number): string {
+  const nextTerm = ledTerm + 1;
+  if (nextTerm === newTerm) return `${leader} led term ${ledTerm} before.`;
+  const gap = nextTerm === newTerm - 1 ? `term ${nextTerm}` : `terms ${nextTerm} to ${newTerm - 1}`;
+  return `${leader} led term ${ledTerm}. No leader of ${gap} is recorded.`;
 }
 
 export function endsLeadership(event: ClusterEvent, leader: NodeId): boolean {

@@ -9,7 +9,8 @@ import type { ClusterEvent } from '../../../ops/cluster/driver.ts';
 import type { MessageRow, TraceRow } from '../../../ops/cluster/trace/message-log.ts';
 import { sortByCause, termAt } from '../../../ops/explain/causal-order.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
-import { type ElectionStep, listLastElectionSteps, REFUSAL_RULES } from '../../../ops/explain/election-steps.ts';
+import { REFUSAL_RULES } from '../../../ops/explain/election-sentences.ts';
+import { type ElectionStep, listLastElectionSteps } from '../../../ops/explain/election-steps.ts';
 import { isCandidacy } from '../../../ops/explain/explanation-context.ts';
 import { findCommittedTerm } from '../../../ops/explain/status-at-step.ts';
 import type { Area } from '../../drawing/layout.ts';
@@ -139,7 +140,7 @@ function drawOtherAnswers(
   const requests = events.filter(isCandidacy).flatMap((event) => listSent(messages, 'vote', event.node, event));
   return requests.flatMap((row) => {
     const [{ from, to }, verdict] = [row.message, row.end?.type === 'received' ? row.end.verdict : ''];
-    const refusal = Object.entries(REFUSAL_RULES).find(([reason]) => reason === verdict)?.[1][1];
+    const refusal = Object.entries(REFUSAL_RULES).find(([reason]) => reason === verdict)?.[1].label;
     if (isNamed(row) || (verdict !== 'granted' && refusal === undefined)) return [];
     const cells = drawEmptyLanes(lanes);
     drawArrow(cells, { from: to, to: from, style: 'dim', fate: 'received' }, lanes);

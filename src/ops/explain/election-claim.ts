@@ -1,0 +1,63 @@
+/**
+ * What a step of an election states, as data. Its sentence is written from the claim alone, so a test can compare all that the
+ * user reads with the true state of a simulated cluster.
+ */
+import type { NodeId } from '../../base/brand.ts';
+import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { Leadership } from './elections.ts';
+import type { ProcessStop } from './node-texts.ts';
+
+/** The votes or pre-votes that have reached a candidate. More may have been cast. */
+export interface Tally {
+  readonly candidate: NodeId;
+  readonly term: number;
+  /** The candidate itself is not listed. */
+  readonly supporters: readonly NodeId[];
+}
+
+/** A voter's answer to a candidate. */
+interface Answer {
+  readonly voter: NodeId;
+  readonly candidate: NodeId;
+  readonly term: number;
+}
+
+export type PreVoteCause =
+  | { readonly kind: 'new-cluster' | 'requested' | 'no-leader' | 'shortest-delay' }
+  | { readonly kind: 'silence'; readonly leader: NodeId; readonly silenceMs: number };
+
+export type DefeatCause =
+  | { readonly kind: 'refused'; readonly voters: readonly NodeId[] }
+  | { readonly kind: 'rival-won'; readonly winner: NodeId }
+  | { readonly kind: 'other'; readonly reason: string };
+
+interface ClaimFields {
+  fault: { command: string; former: Leadership | null };
+  transfer: { leader: NodeId; successor: NodeId };
+  'leader-stop': { leader: NodeId; how: ProcessStop };
+  'connection-closed': { nodes: readonly NodeId[] };
+  'step-down': { leader: NodeId; reason: string };
+  'pre-vote-request': { candidate: NodeId; cause: PreVoteCause };
+  'pre-vote': Answer;
+  'failed-pre-vote': Tally;
+  /** The supporters are those of the pre-vote. */
+  candidacy: Tally;
+  /** The tally includes this vote. */
+  vote: Answer & Tally;
+  /** `votedFor` is null if the vote of the refusing node is unknown. */
+  refusal: Answer & { isPreVote: boolean; rule: VoteRefusalReason | null; votedFor: NodeId | null };
+  'failed-term': { term: number; tallies: readonly Tally[]; isSplit: boolean; nextCandidate: NodeId };
+  'no-majority': { candidates: readonly NodeId[]; attempts: number };
+  /** A node gives up its pre-vote, because another node has started that term. */
+  withdrawal: { candidate: NodeId; term: number };
+  defeat: Tally & { cause: DefeatCause };
+  victory: Tally;
+  followers: Leadership & { followers: readonly NodeId[]; hasRival: boolean };
+  /** A majority has stored the first entry of this term. */
+  commit: Leadership;
+}
+
+export type ClaimKind = keyof ClaimFields;
+
+/** `Claim` is the union of all claims, and `Claim<'vote'>` is one of them. */
+export type Claim<Kind extends ClaimKind = ClaimKind> = { [Each in Kind]: Readonly<{ kind: Each } & ClaimFields[Each]> }[Kind];

@@ -1,0 +1,244 @@
+/** Puts the claim of an election's step into words. */
+import type { NodeId } from '../../base/brand.ts';
+import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
+import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
+import type { VoteRefusalReason } from '../../store/raft/messages.ts';
+import type { Claim, ClaimKind, PreVoteCause, Tally } from './election-claim.ts';
+import type { ProcessStop } from './node-texts.ts';
+
+export interface StepDescription {
+  /** How a diagram draws the step. */
+  readonly type: 'loss' | 'note' | 'request' | 'reply' | 'victory' | 'followers' | 'commit';
+  /** The nodes that the step is about. The first one acts. */
+  readonly nodes: readonly NodeId[];
+  /** A few words for a diagram. */
+  readonly label: string;
+  readonly text: string;
+}
+
+interface Context {
+  /** The number of votes that make a majority. */
+  readonly quorum: number;
+  /** The claims of the steps that the user has read before this one. */
+  readonly earlier: readonly Claim[];
+}
+
+/** The rule for each refusal, as a clause and in a few words. */
+export const REFUSAL_RULES: Readonly<Record<VoteRefusalReason, { readonly clause: string; readonly label: string }>> = {
+  'older-term': { clause: 'it is already in a newer term', label: 'newer term' },
+  'leader-is-alive': { clause: 'it still hears a leader, and a working leader is not replaced', label: 'hears a leader' },
+  'lease-may-hold': { clause: "a leader's lease may still depend on its vote", label: 'bound by a lease' },
+  'already-voted': { clause: 'it has already voted, and a node has one vote per term', label: 'has voted' },
+  repairing: { clause: 'it has lost entries, and has no vote until they are restored', label: 'repairs its log' },
+  'log-behind': { clause: 'its own log is newer, and a leader must have every committed entry', label: 'has a newer log' },
+  'storage-stalled': { clause: 'its disk does not respond, so it cannot store a vote', label: 'disk is stuck' },
+};
+
+const STOP_VERBS: Readonly<Record<ProcessStop, string>> = {
+  killed: 'is killed',
+  paused: 'is paused',
+  unreachable: 'no longer answers',
+  ended: 'stops',
+};
+
+const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context: Context) => StepDescription } = {
+  fault: ({ command, former }) => ({
+    type: 'note',
+    nodes: former === null ? [] : [former.leader],
+    label: `fault: ${command}`,
+    text:
+      former === null
+        ? `A fault begins: ${command}.`
+        : `A fault begins while ${former.leader} leads term ${former.term}: ${command}.`,
+  }),
+  transfer: ({ leader, successor }) => ({
+    type: 'request',
+    nodes: [leader, successor],
+    label: `${leader} transfers to ${successor}`,
+    text: `The leader ${leader} transfers its leadership: it tells ${successor} to start an election at once.`,
+  }),
+  'leader-stop': ({ leader, how }) => ({
+    type: 'loss',
+    nodes: [leader],
+    label: `the leader ${leader} ${STOP_VERBS[how]}`,
+    text: `The leader ${leader} ${STOP_VERBS[how]}, so its heartbeats stop.`,
+  }),
+  'connection-closed': ({ nodes }) => ({
+    type: 'note',
+    nodes,
+    label: `${withVerb(nodes, 'notice')} it`,
+    text: `${withVerb(nodes, 'notice')} that the connection to the leader has closed.`,
+  }),
+  'step-down': (claim) => ({
+    type: 'note',
+    nodes: [claim.leader],
+    label: `${claim.leader} steps down`,
+    text: `The leader ${claim.leader} steps down: ${explainStepDown(claim)}.`,
+  }),
+  'pre-vote-request': ({ candidate, cause }) => ({
+    type: 'request',
+    nodes: [candidate],
+    label: `${candidate} asks for pre-votes`,
+    text: `${candidate} ${explainPreVote(cause)}, and asks whether the others would vote for it (a pre-vote).`,
+  }),
+  'pre-vote': ({ voter, candidate }) => ({
+    type: 'reply',
+    nodes: [voter, candidate],
+    label: `${voter} would vote for ${candidate}`,
+    text: `${voter} would vote for ${candidate}, because it does not hear a leader either.`,
+  }),
+  'failed-pre-vote': describeFailedPreVote,
+  candidacy: describeCandidacy,
+  vote: (claim, context) => ({
+    type: 'reply',
+    nodes: [claim.voter, claim.candidate],
+    label: `${claim.voter} votes for ${claim.candidate}`,
+    text: explainVote(claim, context),
+  }),
+  refusal: describeRefusal,
+  'failed-term': describeFailedTerm,
+  'no-majority': ({ candidates, attempts }, { quorum }) => ({
+    type: 'note',
+    nodes: candidates,
+    label: `no majority after ${attempts} attempts`,
+    text: `${withVerb(candidates, 'keep')} asking, but no node can win without ${quorum} votes.`,
+  }),
+  withdrawal: ({ candidate, term }) => ({
+    type: 'note',
+    nodes: [candidate],
+    label: `${candidate} is too late, and gives up`,
+    text: `${candidate} has asked for pre-votes too, but gives up: another node was faster, and has started term ${term}.`,
+  }),
+  defeat: (claim, { quorum }) => ({
+    type: 'note',
+    nodes: [claim.candidate],
+    label: `${claim.candidate} loses`,
+    text: `${claim.candidate} loses: ${explainDefeat(claim, quorum)}.`,
+  }),
+  victory: (claim) => ({
+    type: 'victory',
+    nodes: [claim.candidate, ...claim.supporters],
+    label: `${claim.candidate} wins with ${formatCountWithNoun(countVotes(claim), 'vote')}`,
+    text: `${claim.candidate} wins term ${claim.term}: ${explainVictory(claim)}.`,
+  }),
+  followers: describeFollowers,
+  commit: ({ leader }) => ({
+    type: 'commit',
+    nodes: [leader],
+    label: 'the first entry is committed',
+    text: `A majority has stored the first entry of ${leader}, so it is committed, and writes work.`,
+  }),
+};
+
+export function describeClaim<Kind extends ClaimKind>(
+  claim: Claim<Kind> & { readonly kind: Kind },
+  context: Context,
+): StepDescription {
+  const describe: (claim: Claim<Kind>, context: Context) => StepDescription = DESCRIPTIONS[claim.kind as Kind];
+  return describe(claim, context);
+}
+
+const list = (nodes: readonly string[]): string => joinWithConjunction(nodes.toSorted());
+
+/** The subject and the verb in the right number: `n1 follows`, `n1 and n2 follow`. */
+const withVerb = (nodes: readonly string[], verb: string): string => `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
+
+/** A candidate also has its own vote. */
+const countVotes = ({ supporters }: Tally): number => supporters.length + 1;
+
+function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
+  if (parseElectionReason(reason).kind === 'majority-silent') return 'it no longer hears a majority';
+  return formatElectionReason(reason, leader);
+}
+
+function explainPreVote(cause: PreVoteCause): string {
+  switch (cause.kind) {
+    case 'new-cluster':
+      return 'finds no leader in the new cluster';
+    case 'requested':
+      return 'is told to campaign';
+    case 'no-leader':
+      return 'has no leader';
+    case 'shortest-delay':
+      return 'has drawn the shortest random delay';
+    case 'silence':
+      return `has not heard ${cause.leader} for ${cause.silenceMs} ms`;
+  }
+}
+
+function describeFailedPreVote(tally: Tally, { quorum }: Context): StepDescription {
+  const label = `${tally.candidate} has only ${countVotes(tally)} of the ${quorum} pre-votes`;
+  const text = `${label} that it needs, so it starts no new term, and asks again.`;
+  return { type: 'note', nodes: [tally.candidate], label, text };
+}
+
+function describeCandidacy({ candidate, term, supporters }: Tally, { quorum }: Context): StepDescription {
+  const preVotes = supporters.length === 1 ? 'a pre-vote' : 'pre-votes';
+  const opening = supporters.length === 0 ? '' : `With ${preVotes} from ${list(supporters)}, `;
+  const ending = quorum === 1 ? ' and votes for itself' : ', votes for itself and asks for votes';
+  const text = `${opening}${candidate} starts term ${term}${ending}.`;
+  return { type: 'request', nodes: [candidate], label: `${candidate} asks for votes in term ${term}`, text };
+}
+
+function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string {
+  const { voter, candidate, term } = claim;
+  const vote = `${voter} votes for ${candidate}`;
+  const rule = `it has not voted in term ${term} yet, and its own log is not newer`;
+  const share = countVotes(claim) < quorum ? `${countVotes(claim)} of the ${quorum}` : `the ${quorum}`;
+  const result = `${candidate} has ${share} votes that it needs`;
+  const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
+  if (isFirstVote) return `${vote}: ${rule}.`;
+  return `${vote} by the same rule, so ${result}.`;
+}
+
+function describeRefusal(claim: Claim<'refusal'>): StepDescription {
+  const { voter, candidate, isPreVote, rule } = claim;
+  return {
+    type: 'reply',
+    nodes: [voter, candidate],
+    label: `${voter} refuses ${candidate}: ${(rule && REFUSAL_RULES[rule])?.label ?? 'no reason'}`,
+    text: `${voter} ${isPreVote ? 'would not vote for' : 'refuses'} ${candidate}: ${explainRefusal(claim)}.`,
+  };
+}
+
+function explainRefusal({ voter, rule, votedFor }: Claim<'refusal'>): string {
+  if (rule === 'already-voted' && votedFor !== null)
+    return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
+  return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
+}
+
+function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): StepDescription {
+  const { term, tallies, isSplit, nextCandidate } = claim;
+  const candidates = tallies.map(({ candidate }) => candidate);
+  const counts = joinWithConjunction(tallies.map((tally) => `${tally.candidate} has ${countVotes(tally)}`));
+  const cause = isSplit ? `The votes of term ${term} are split` : `Term ${term} has no winner yet`;
+  return {
+    type: 'note',
+    nodes: [...new Set([nextCandidate, ...candidates])],
+    label: `no winner in term ${term}`,
+    text: `${cause}: ${counts} of the ${quorum} votes needed, so ${nextCandidate} tries again.`,
+  };
+}
+
+function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {
+  const { candidate, cause } = claim;
+  switch (cause.kind) {
+    case 'refused':
+      return `${withVerb(cause.voters, 'refuse')} it, so it cannot get the ${quorum} votes that it needs`;
+    case 'rival-won':
+      return `it has only ${countVotes(claim)} of the ${quorum} votes that it needs when it learns that ${cause.winner} has won`;
+    case 'other':
+      return formatElectionReason(cause.reason, candidate);
+  }
+}
+
+function explainVictory({ supporters }: Tally): string {
+  if (supporters.length === 0) return 'its own vote is enough';
+  return `its own vote and ${supporters.length === 1 ? 'that' : 'those'} of ${list(supporters)} are a majority`;
+}
+
+function describeFollowers({ leader, followers, hasRival }: Claim<'followers'>): StepDescription {
+  const ending = hasRival ? ' as soon as its first append arrives' : ', which was the only node that asked for votes';
+  const text = `${withVerb(followers, 'follow')} ${leader}${ending}.`;
+  return { type: 'followers', nodes: followers, label: `${leader} sends its first append`, text };
+}
