@@ -5,8 +5,6 @@ const IS_WINDOWS = process.platform === 'win32';
 const REQUIRED = IS_WINDOWS ? 'Node 24.2 or newer on Windows, or Node 22 from 22.17 on' : 'Node 22.12 or newer';
 
 if (isNewEnough(process.versions.node)) {
-  // React's development build is twice as slow and must be ruled out before React is loaded.
-  process.env.NODE_ENV ??= 'production';
   await import((await findEntry()).href);
 } else {
   await runOnLocalNode();

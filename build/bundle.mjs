@@ -15,6 +15,9 @@ const ENTRIES = {
   'cli/testing/home-guard': 'cli/testing/home-guard.js',
 };
 
+/** Every start needs these modules, so they share one file. */
+const ALWAYS_NEEDED = ['cli/loaders.js', 'base/package-files.js', 'base/caller-environment.js'].map(inDist);
+
 await build({
   input: Object.fromEntries(Object.entries(ENTRIES).map(([name, file]) => [name, inDist(file)])),
   platform: 'node',
@@ -29,9 +32,8 @@ await build({
     entryFileNames: '[name].js',
     chunkFileNames: 'chunks/[name].js',
     comments: false,
-    // Every start needs both modules, so they share one file.
     codeSplitting: {
-      groups: [{ name: 'loaders', test: (id) => ['cli/loaders.js', 'base/package-files.js'].map(inDist).includes(id) }],
+      groups: [{ name: 'loaders', test: (id) => ALWAYS_NEEDED.includes(id) }],
     },
   },
 });

@@ -4,14 +4,9 @@
  */
 
 import { isUtf8 } from 'node:buffer';
+import { LAUNCHER_VARIABLE } from '../base/caller-environment.ts';
 import { readProcFile } from '../base/platform.ts';
 import { UsageError } from '../base/usage-error.ts';
-
-/**
- * Environment variable with the process id of bin/raftkv-tui.js, set when that launcher restarts the program with a
- * newer Node. The launcher's process has the original argument bytes.
- */
-const LAUNCHER = 'RAFTKV_LAUNCHER_PID';
 
 /** Null if all arguments are UTF-8, or if the system does not reveal their bytes. */
 export function invalidUtf8ArgumentError(): UsageError | null {
@@ -26,7 +21,8 @@ export function invalidUtf8ArgumentError(): UsageError | null {
 
 /** The first command-line argument that is not valid UTF-8, with its invalid bytes as escapes; null if there is none. */
 function findInvalidArgument(env: Readonly<Record<string, string | undefined>>): string | null {
-  const owner = env[LAUNCHER] === String(process.ppid) ? String(process.ppid) : 'self';
+  // If a launcher has started this process, only the launcher has the original bytes.
+  const owner = env[LAUNCHER_VARIABLE] === String(process.ppid) ? String(process.ppid) : 'self';
   const line = readProcFile(`${owner}/cmdline`);
   for (let from = 0; from < line.length; ) {
     const end = line.indexOf(0, from);

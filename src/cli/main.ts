@@ -1,4 +1,6 @@
 /** The entry point of the program. Exits with the command's exit code after all output was written. */
+
+import { overrideVariable } from '../base/caller-environment.ts';
 import { isExecutable, isSource } from '../base/package-files.ts';
 import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
@@ -10,7 +12,7 @@ const { homedir } = process.getBuiltinModule('node:os');
 const { isAbsolute } = process.getBuiltinModule('node:path');
 
 // The user of a container or service may have no home folder. `homedir()` then throws, also in packages that call it as they load.
-if (!hasHome()) process.env['HOME'] = '/nonexistent';
+if (!hasHome()) overrideVariable('HOME', '/nonexistent');
 
 const CACHE_DIR = findCacheDir();
 

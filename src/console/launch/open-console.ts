@@ -1,6 +1,8 @@
 /** Opens the console. Only this file loads the console and Ink, its UI library, so all other commands start without them. */
 
 import { z } from 'zod';
+import { overrideVariable } from '../../base/caller-environment.ts';
+import { isSource } from '../../base/package-files.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
@@ -15,7 +17,9 @@ import { ConsoleScenarioPlayer } from './scenario-player.ts';
 /** Loading the console's modules takes half of the start-up time, so it begins in advance where possible. */
 function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
   // With DEV=true, Ink would look for development tools and print a warning.
-  delete process.env['DEV'];
+  overrideVariable('DEV', undefined);
+  // React's development build is twice as slow. The bundles do not contain it.
+  if (isSource()) overrideVariable('NODE_ENV', process.env['NODE_ENV'] ?? 'production');
   return import('../terminal/run.tsx');
 }
 

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { withCallerValues } from '../../base/caller-environment.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { removeFolder } from '../../base/file-system.ts';
 import { POSIX_SHELL } from '../../base/platform.ts';
@@ -27,7 +28,7 @@ export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv,
     await writeFile(file, text, { mode: 0o600 });
     // As in git, the variable is a shell command, so it may have arguments: `code --wait`.
     const startedAt = performance.now();
-    const options = { stdio: 'inherit', env, signal } as const;
+    const options = { stdio: 'inherit', env: withCallerValues(env), signal } as const;
     const child =
       POSIX_SHELL === null
         ? spawn(`${editor} "${file}"`, { ...options, shell: true })

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { withCallerValues } from '../../../base/caller-environment.ts';
 import { hasVariable, type ListedProcess, listProcesses } from './process-table.ts';
 
 export interface TreeMember extends ListedProcess {
@@ -19,7 +20,7 @@ export class ProcessTree {
   #known = new Map<number, number>();
 
   constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv, options: SpawnOptions = { stdio: 'inherit' }) {
-    this.root = spawn(file, args, { ...options, env: { ...env, [this.#marker]: '1' } });
+    this.root = spawn(file, args, { ...options, env: { ...withCallerValues(env), [this.#marker]: '1' } });
   }
 
   get isRootRunning(): boolean {

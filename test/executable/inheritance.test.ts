@@ -1,0 +1,4 @@
+import { testInheritance } from '../process/inheritance.ts';
+import { EXECUTABLE } from './built-file.ts';
+
+testInheritance([EXECUTABLE]);
