@@ -17,6 +17,7 @@ export function formatLine(
   command: CommandWords,
   args: readonly string[] = [],
   flags: TypedFlags = {},
+  program = 'raftkv-tui',
 ): string {
   const quote = place === 'argv' ? quoteForUserShell : quoteWordIfNeeded;
   // At a prompt, quotes keep a word from being read as a flag. A Unix shell removes them.
@@ -31,5 +32,5 @@ export function formatLine(
   if (args.some(looksLikeFlag) && !words.includes('--')) words.push('--');
   words.push(...args.map(quote));
   words.splice(words.includes('--') ? words.indexOf('--') : words.length, 0, ...options);
-  return (place === 'argv' ? ['raftkv-tui', ...words.map((word) => (word === '--' ? quote(word) : word))] : words).join(' ');
+  return (place === 'argv' ? [quote(program), ...words.map((word) => (word === '--' ? quote(word) : word))] : words).join(' ');
 }

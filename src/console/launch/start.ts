@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { warnOfExposedTokens } from '../../base/file-system.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { findOwnCommand } from '../../base/package-files.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
+import { explainProgramName } from '../../base/text/package-paths.ts';
 import { USER_SHELL } from '../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -148,7 +150,7 @@ function progressReporter(line: StatusLine, onSpawned: () => void): (progress: C
 async function printSummary(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
-  const advise = (command: string): string => formatLine('argv', command, [], globals.clusterFlags);
+  const advise = (command: string): string => formatLine('argv', command, [], globals.clusterFlags, findOwnCommand(io.env));
   const howLaunched = created ? 'created' : 'resumed';
   const what = launched.length === 0 ? 'was running' : howLaunched;
   const count = file.nodes.length;
@@ -164,6 +166,7 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   ];
   if (!globals.json) {
     await printLinesOrJson(io, globals, lines, null);
+    if (!globals.quiet) io.err.write(explainProgramName(io.env));
     return 0;
   }
   const driver = await io.open(globals, { watch: false });
