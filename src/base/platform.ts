@@ -96,3 +96,6 @@ export function userLocale(env: Readonly<NodeJS.ProcessEnv>): string {
 export function isUtf8Locale(env: NodeJS.ProcessEnv): boolean {
   return IS_WINDOWS || /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }
+
+/** On Linux, this link leads to the file that this process runs, even after that file was moved or deleted. */
+export const RUNNING_FILE_LINK: string | null = HAS_PROC ? '/proc/self/exe' : null;

@@ -1,6 +1,6 @@
 /** The executable on one computer, with no Node on the PATH. A wrong read of a package file fails only here. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
@@ -115,4 +115,30 @@ it('runs a node from the folder of init, also after its file was replaced', asyn
   await run('raftkv-tui put color red --cluster ./prod && raftkv-tui backup a.backup --cluster ./prod');
   expect(await run('raftkv-tui get color --cluster ./prod')).toBe('red');
   await run('kill $server && wait $server && server=');
+});
+
+it('advises lines that work while the file is not on the PATH', async () => {
+  rmSync(at('.bin/raftkv-tui'));
+  copyFileSync(EXECUTABLE, at('raftkv-tui (1)'));
+  const printed = await run("'./raftkv-tui (1)' start 1 --detach");
+  expect(printed).toContain('sudo install ');
+  expect(await run(/put: +(.*)/.exec(printed)?.[1] ?? 'false')).toBe('OK\n');
+  expect(await run(/stop: +(.*)/.exec(printed)?.[1] ?? 'false')).toContain('stopped');
+});
+
+it.each([
+  ['moved', (file: string) => renameSync(file, at('moved'))],
+  ['deleted', (file: string) => rmSync(file)],
+])('starts nodes again after its file was %s', async (_, takeAway) => {
+  rmSync(at('.bin/raftkv-tui'));
+  copyFileSync(EXECUTABLE, at('.bin/raftkv-tui'));
+  await run('raftkv-tui start 1 --detach');
+  const screen = openConsole('sh');
+  await screen.until((text) => text.includes('>'));
+  takeAway(at('.bin/raftkv-tui'));
+  await screen.press('restart n1\r', (text) => text.includes('y/N'));
+  await screen.press('y\r', (text) => text.includes('restarted n1'));
+  await run(`'${EXECUTABLE}' fault kill n1 --yes`);
+  await screen.press('undo\r', (text) => text.includes('healed'));
+  expect(await run(`'${EXECUTABLE}' put color red`)).toBe('OK\n');
 });

@@ -307,13 +307,15 @@ export class NativeDriver implements ClusterDriver {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
     if (action.type === 'rot') return this.#rot(local, action);
     if (action.type === 'stall') return this.#stall(local, action.nodes, action.stallMs);
-    return action.type === 'restart' ? this.#restart(local, action.nodes) : local.faults.repair(action);
+    return this.#repair(local, action);
   }
 
-  async #restart(local: LocalDriverOptions, nodes: readonly NodeId[]): Promise<ClusterActionResult> {
-    const result = await local.faults.restart(nodes);
+  async #repair(local: LocalDriverOptions, action: RepairAction): Promise<ClusterActionResult> {
+    const started: NodeId[] = [];
+    const result = await local.faults.repair(action, (nodes) => started.push(...nodes));
+    if (started.length === 0) return result;
     const { waitForStart } = await import('./launch/wait-for-start.ts');
-    await waitForStart(local.dir, local.admin, nodes);
+    await waitForStart(local.dir, local.admin, started);
     return result;
   }
 

@@ -6,7 +6,7 @@ import { closeSync, cpSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync,
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { isPortFree } from '../../../ops/cluster/files/ports.ts';
-import { programFile } from '../../../ops/cluster/processes/program.ts';
+import { locateRuntime, programFile } from '../../../ops/cluster/processes/program.ts';
 
 /** Below the ephemeral ports, which an outgoing connection could take while a node is down. */
 const PORTS = { first: 10_000, blocks: 20, blockSize: 500 };
@@ -65,7 +65,7 @@ export class Site {
       if (left === 0) child.kill('SIGKILL');
     };
     const watchers = (interruption?.folders ?? []).map((folder) => watch(this.path(folder), onChange));
-    const child = spawn(process.execPath, [programFile(), ...line.split(' ')], {
+    const child = spawn(locateRuntime(), [programFile(), ...line.split(' ')], {
       cwd: this.#root,
       env: this.env,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -67,6 +67,9 @@ export interface FaultHost {
   assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
 
+/** Gets the nodes that a repair has started, and that are therefore expected to answer soon. */
+type StartListener = (nodes: readonly NodeId[]) => void;
+
 export class FaultController {
   readonly #host: FaultHost;
   readonly #owner: string;
@@ -95,13 +98,14 @@ export class FaultController {
     });
   }
 
-  repair(action: RepairAction): Promise<ClusterActionResult> {
-    if (action.type === 'heal') return this.heal(action.fault);
-    return action.type === 'undo' ? this.undo() : this[action.type](action.nodes);
+  repair(action: RepairAction, onStarted?: StartListener): Promise<ClusterActionResult> {
+    if (action.type === 'heal') return this.heal(action.fault, onStarted);
+    if (action.type === 'undo') return this.undo(onStarted);
+    return action.type === 'restart' ? this.restart(action.nodes, onStarted) : this.resume(action.nodes);
   }
 
   /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */
-  restart(nodes: readonly NodeId[]): Promise<ClusterActionResult> {
+  restart(nodes: readonly NodeId[], onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.(nodes);
       await this.#host.recordEnded([createBriefFault('restart', nodes, this.#host.now())]);
@@ -112,6 +116,7 @@ export class FaultController {
           return this.#host.control(node, 'start');
         }),
       );
+      onStarted?.(nodes);
       return { text: `restarted ${withPids(nodes, pids)}`, fault: null };
     });
   }
@@ -129,23 +134,23 @@ export class FaultController {
     });
   }
 
-  heal(id: number | null): Promise<ClusterActionResult> {
+  heal(id: number | null, onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
         const active = ledger.faults.map((fault) => fault.id).join(', ');
         throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`);
       }
-      return this.#end(ledger, (fault) => id === null || fault.id === id);
+      return this.#end(ledger, (fault) => id === null || fault.id === id, onStarted);
     });
   }
 
   /** Heals the newest fault of the cluster, or restores its previous setting if it is a changed link fault. */
-  undo(): Promise<ClusterActionResult> {
+  undo(onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       const newest = ledger.faults.at(-1);
       if (newest === undefined)
         throw new ClusterError('No fault is active: there is nothing to undo. To take back a change to keys, use revert.');
-      return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest);
+      return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest, onStarted);
     });
   }
 
@@ -217,7 +222,7 @@ export class FaultController {
   /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
   rot(action: LogCorruptionFaultAction, voters: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
-      await this.#host.assertCanStart?.();
+      await this.#host.assertCanStart?.(action.nodes);
       const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
       if (!this.#host.isLenient) refuseMajority(rotten, voters, action.force);
       await this.#host.recordEnded([createBriefFault('rot', action.nodes, this.#host.now())]);
@@ -290,7 +295,11 @@ export class FaultController {
   }
 
   /** Paused nodes are resumed first, since they cannot receive a new fault plan. */
-  async #end(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): Promise<ClusterActionResult> {
+  async #end(
+    ledger: FaultLedger,
+    ended: (fault: LedgerEntry) => boolean,
+    onStarted?: StartListener,
+  ): Promise<ClusterActionResult> {
     const over = ledger.faults.filter(ended);
     if (over.length === 0) return { text: 'no fault is active', fault: null };
     const left = removeFaultsFromLedger(ledger, ended);
@@ -312,6 +321,8 @@ export class FaultController {
     const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
     if (down.length > 0) await this.#host.assertCanStart?.();
     await Promise.all(down.map((node) => this.#host.control(node, 'start')));
+    // A disk fault that is still active may rightly keep its node from starting.
+    onStarted?.(down.filter((node) => !hasFault(node, ['disk'])));
     return { ...describeFaults(over, unreached, (names) => `healed ${names.join(', ')}`), fault: null };
   }
 

@@ -1,13 +1,14 @@
 /** Applies faults to the processes and files of a cluster on this machine. */
 
 import { asNodeId } from '../../../base/brand.ts';
-import { ClusterError } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
 import { assertFoldersPresent } from '../launch/lost-files.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
+import { adviseStart, assertCanStartAgain, findProgramProblem } from '../launch/restart-check.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../processes/processes.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
@@ -27,7 +28,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
     members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
     control: async (node, verb) => {
-      if (verb === 'start') return start(node);
+      if (verb === 'start') return start(node).catch((error: unknown) => explainFailedStart(dir, node, error));
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
@@ -39,10 +40,18 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
       assertFoldersPresent(dir, restarted, repairCommand);
       const config = await readClusterConfig(dir);
       if (config !== null) await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
+      await assertCanStartAgain(dir, restarted);
     },
     assertCanLosePower: (node) => readDiskOperationLog(dir, node),
   };
   return new FaultController(host, owner);
+}
+
+/** A ClusterError has its own advice. Any other error comes from the operating system. */
+async function explainFailedStart(dir: string, node: string, error: unknown): Promise<never> {
+  if (error instanceof ClusterError) throw error;
+  const reason = (await findProgramProblem(dir, node)) ?? errorMessageOf(error);
+  throw new ClusterError(`${node} cannot start: ${reason}\n${adviseStart(dir, node)}`);
 }
 
 /** Runs `work` with a fault controller, for programs that have no cluster driver. */

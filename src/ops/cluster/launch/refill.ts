@@ -22,6 +22,7 @@ import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/proces
 import { moveDataAside } from '../recovery/replace-data.ts';
 import { restoreNodeConfig } from './lost-files.ts';
 import { assertNoRunningClusterCopy } from './other-copy.ts';
+import { adviseStart, assertCanStartAgain } from './restart-check.ts';
 import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
 
 /** Time for the other nodes to store all committed entries, before a node's data are moved aside. */
@@ -50,6 +51,7 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
     throwIfInterrupted(options.signal);
     // The answers of another process on the node's port would pass for those of the refilled node.
     await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
+    await assertCanStartAgain(dir, [node]);
     await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
     await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
     await stopNode(dir, node);
@@ -114,7 +116,7 @@ async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node
     }
     if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data ${oldData}`);
+      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data ${oldData}\n${adviseStart(dir, node)}`);
     }
     deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
     await sleep(POLL_MS);

@@ -6,6 +6,7 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { readActiveFaults } from '../faults/ledger.ts';
 import { readNodeExitReason, readNodeStartupProgress } from '../processes/node-log-file.ts';
 import { findNodeProcess } from '../processes/processes.ts';
+import { adviseStart, findProgramProblem } from './restart-check.ts';
 import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline } from './wait-for-leader.ts';
 
 const POLL_MS = 50;
@@ -30,7 +31,9 @@ async function findStartProblem(dir: string, client: ClusterClient, node: NodeId
       const isKilled = (await readActiveFaults(dir)).some(
         ({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(node),
       );
-      return state === 'paused' || isStopped || isKilled ? null : `${node} cannot start: ${await readNodeExitReason(dir, node)}`;
+      if (state === 'paused' || isStopped || isKilled) return null;
+      const reason = (await findProgramProblem(dir, node)) ?? (await readNodeExitReason(dir, node));
+      return `${node} cannot start: ${reason}\n${adviseStart(dir, node)}`;
     }
     deadline.update((await readNodeStartupProgress(dir, node)) ?? '');
     await pause(POLL_MS);

@@ -22,6 +22,7 @@ import { completeEtcdApi } from '../files/etcd-api.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findFreePorts, isPortFree } from '../files/ports.ts';
 import { createPrivateDir } from '../files/private-files.ts';
+import { adviseStart, assertCanStartAgain } from '../launch/restart-check.ts';
 import { createMemberConfig } from '../launch/usable-ports.ts';
 import { NODE_PROGRESS_TIMEOUT_MS } from '../launch/wait-for-leader.ts';
 import { readNodeExitReason } from '../processes/node-log-file.ts';
@@ -149,6 +150,7 @@ async function moveLocalMember(control: LocalChangeOptions, action: Change<'upda
   const { url, wasUp } = await withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
     const member = createMemberConfig(node, await choosePort(action.address));
+    await assertCanStartAgain(dir, [node]);
     await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
     const next = { ...file, nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)) };
     const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
@@ -194,9 +196,7 @@ async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId
     if ((await admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)) !== null) return;
     if ((await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(
-        `${node} is a member, but its process has ended: ${reason}\nFix the cause, then start it with fault restart ${node}.`,
-      );
+      throw new ClusterError(`${node} is a member, but its process has ended: ${reason}\n${adviseStart(dir, node)}`);
     }
     await sleep(POLL_MS);
   }

@@ -1,12 +1,13 @@
 /** Starts raftkv-tui or another program as a separate process that keeps running when this one ends. */
 import { spawn } from 'node:child_process';
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { rename } from '../../../base/file-system.ts';
-import { isLibrary, isSource, locatePackageFile } from '../../../base/package-files.ts';
+import { isExecutable, isLibrary, isSource, locatePackageFile } from '../../../base/package-files.ts';
+import { RUNNING_FILE_LINK } from '../../../base/platform.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
@@ -47,6 +48,17 @@ export function nodeProgramFile(id: string): string {
   return build === undefined ? programFile() : resolvePath(build, 'dist/cli/main.js');
 }
 
+/** The path at which Node, or the executable that contains it, can be started again. */
+export function locateRuntime(): string {
+  return existsSync(process.execPath) ? process.execPath : (RUNNING_FILE_LINK ?? process.execPath);
+}
+
+/** A file of this program that node `id` needs, and that is gone since this process has started. */
+export function findMissingProgramFile(id: string): string | undefined {
+  const files = isExecutable() ? [locateRuntime()] : [locateRuntime(), nodeProgramFile(id)];
+  return files.find((file) => !existsSync(file));
+}
+
 /**
  * Starts `raftkv-tui ARGS` in its own session: signals of this terminal do not reach it, its output goes only to
  * `logFile`, and it may outlive this program. Resolves as soon as the process exists.
@@ -76,7 +88,8 @@ function spawnDetached(
   { folder, inherited, piped = false, variables }: DetachedCliOptions,
 ): Promise<DetachedCliProcess> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, {
+    const child = spawn(program === process.execPath ? locateRuntime() : program, args, {
+      argv0: program,
       detached: true,
       windowsHide: true,
       cwd: folder ?? (isLibrary() ? sep : undefined),
@@ -103,7 +116,7 @@ function childEnvironment(): NodeJS.ProcessEnv {
   // The new process does not get this program's readiness descriptor either. Node would add NODE_V8_COVERAGE if it were absent.
   const unset = [...dropped, NODE_READY_FD_ENV_VARIABLE].map((name) => [name, undefined]);
   const NODE_OPTIONS = withoutProjectLoaders(process.env['NODE_OPTIONS'] ?? '') || undefined;
-  return { ...process.env, NODE_OPTIONS, ...Object.fromEntries(unset), NODE_ENV: 'production' };
+  return { ...process.env, NODE_OPTIONS, ...Object.fromEntries(unset) };
 }
 
 async function openLog(path: string): Promise<FileHandle> {
