@@ -5,7 +5,7 @@ import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { readProcFile } from '../../../base/platform.ts';
 import { MEMORY_WARNING_SHARE, type MemoryLimitUsage } from '../../replica/growth-guard.ts';
-import { limitIn, PROCESS_LIMITS, readMemoryLimitBytes } from './memory-limits.ts';
+import { limitIn, type MemoryLimit, PROCESS_LIMITS, readMemoryLimit } from './memory-limits.ts';
 import { measureBufferBytes, measureResidentBytes } from './memory-usage.ts';
 import { ReusableMemory } from './reusable-memory.ts';
 import { YoungGeneration } from './young-generation.ts';
@@ -40,7 +40,7 @@ export class MemoryLimitMonitor {
   #uncollectedPeakBytes = 0;
   /** Stands in while the process can open no file. */
   #lastStatus = '';
-  #group = { limitBytes: 0, readAt: Number.NEGATIVE_INFINITY };
+  #cached: { readonly limit: MemoryLimit; readonly readAt: number } | null = null;
 
   constructor(nodesHere: number) {
     this.#nodesHere = nodesHere;
@@ -59,17 +59,16 @@ export class MemoryLimitMonitor {
 
   /** The used memory and the expected file size, each with its limit. A snapshot stores `dataBytes` in one file. */
   uses(dataBytes: number): readonly MemoryLimitUsage[] {
-    const machineBytes = totalmem();
-    const groupBytes = this.#readGroupLimit();
-    const isConstrained = groupBytes < machineBytes;
+    const { bytes, sharedBy } = this.#readLimit();
+    const isConstrained = bytes < totalmem();
     const heap = getHeapStatistics();
     const status = this.#readStatus();
     this.#young.measure(measureYoungBytes());
     const arrayBuffers = measureBufferBytes();
     const memory = {
       limit: isConstrained ? 'the memory that this process may use' : 'the memory of this machine',
-      usedBytes: privateBytes(status) * this.#nodesHere,
-      limitBytes: isConstrained ? groupBytes : machineBytes,
+      usedBytes: privateBytes(status) * sharedBy,
+      limitBytes: bytes,
     };
     const processUses = this.#processLimits.map(({ limit, counter, limitBytes, baseBytes }) => ({
       limit,
@@ -77,7 +76,7 @@ export class MemoryLimitMonitor {
       limitBytes: limitBytes - baseBytes,
     }));
     const uses = [
-      this.#adjust(memory, arrayBuffers, this.#nodesHere),
+      this.#adjust(memory, arrayBuffers, sharedBy),
       { limit: "V8's heap", usedBytes: heap.used_heap_size, limitBytes: heap.heap_size_limit },
       ...(this.fileBytes === null
         ? []
@@ -104,10 +103,11 @@ export class MemoryLimitMonitor {
     if (this.#young.mustShrink(freeBytes)) void collectGarbage();
   }
 
-  #readGroupLimit(): number {
+  #readLimit(): MemoryLimit {
     const now = performance.now();
-    if (now - this.#group.readAt >= GROUP_LIMIT_MS) this.#group = { limitBytes: readMemoryLimitBytes(), readAt: now };
-    return this.#group.limitBytes;
+    if (this.#cached === null || now - this.#cached.readAt >= GROUP_LIMIT_MS)
+      this.#cached = { limit: readMemoryLimit(this.#nodesHere), readAt: now };
+    return this.#cached.limit;
   }
 
   /** Takes off the memory that new values can reuse, and adds the young generation's reserve. `nodes` share the limit. */

@@ -15,16 +15,28 @@ export function limitIn(limits: string, name: string): number | null {
   return digits === undefined ? null : Number(digits);
 }
 
+export interface MemoryLimit {
+  readonly bytes: number;
+  /** The number of nodes whose memory counts toward this limit. */
+  readonly sharedBy: number;
+}
+
 /**
- * The memory that this process may use: that of the machine, or less. On Linux, Node's `constrainedMemory` would include the soft
- * limit of cgroup v1, which ends no process.
+ * The limit that leaves the least memory to this node. The nodes on a machine share its memory and their cgroup, but each has its
+ * own ulimits. On Linux, Node's `constrainedMemory` would include the soft limit of cgroup v1, which ends no process.
  */
-export function readMemoryLimitBytes(
+export function readMemoryLimit(
+  nodesHere: number,
   groupBytes: number | null = readGroupMemory()?.limitBytes ?? null,
   limits: string = readProcFile('self/limits').toString(),
-): number {
-  const known = HAS_PROC
-    ? [groupBytes, ...PROCESS_LIMITS.map(({ name }) => limitIn(limits, name))]
-    : [process.constrainedMemory()];
-  return Math.min(totalmem(), ...known.map((bytes) => bytes || Number.POSITIVE_INFINITY));
+): MemoryLimit {
+  const sharedBytes = lowestLimit([totalmem(), HAS_PROC ? groupBytes : process.constrainedMemory()]);
+  const ownBytes = lowestLimit(PROCESS_LIMITS.map(({ name }) => limitIn(limits, name)));
+  const sharedBy = Math.max(1, nodesHere);
+  return ownBytes < sharedBytes / sharedBy ? { bytes: ownBytes, sharedBy: 1 } : { bytes: sharedBytes, sharedBy };
+}
+
+/** Both null and 0 mean that a limit is not set. */
+function lowestLimit(limits: readonly (number | null)[]): number {
+  return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
 }

@@ -25,7 +25,7 @@ import { createTraceClock } from '../trace/trace-clock.ts';
 import { countNodesHere } from './capacity.ts';
 import { EventLoopDelayMonitor } from './event-loop-delay-monitor.ts';
 import { collectGarbage, MemoryLimitMonitor } from './memory-limit-monitor.ts';
-import { readMemoryLimitBytes } from './memory-limits.ts';
+import { readMemoryLimit } from './memory-limits.ts';
 import { measureResidentBytes } from './memory-usage.ts';
 import { OpenFileMonitor } from './open-file-monitor.ts';
 import { systemClock } from './real-clock.ts';
@@ -69,10 +69,11 @@ async function claimFolder({ dataDir, operationLog }: LoadedNodeConfig, log: Nod
 function monitorProcess(config: NodeConfig, log: NodeLogger): ProcessMonitor {
   const loop = new EventLoopDelayMonitor();
   const openFiles = new OpenFileMonitor(log);
+  const memory = readMemoryLimit(countNodesHere(config));
   return {
     resources: {
       files: openFileLimit(),
-      memoryBytes: readMemoryLimitBytes() / Math.max(1, countNodesHere(config)),
+      memoryBytes: memory.bytes / memory.sharedBy,
       heapBytes: getHeapStatistics().heap_size_limit,
     },
     get isOutOfFiles() {
