@@ -1,5 +1,5 @@
 /** Node fires longer timers immediately. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** A timer for any duration, Infinity included. Returns the function that cancels it. */
 export function setLongTimeout(run: () => void, ms: number): () => void {

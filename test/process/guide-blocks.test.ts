@@ -83,3 +83,34 @@ it('exits when the mirror of the service fails', async () => {
     await Promise.all([client.put('flags/a', '1'), ended]);`;
   expect(await runModule(withClient(program))).toEqual({ exitCode: 1, errors: '' });
 });
+
+it.each([
+  ['guide', BLOCKS.find(({ code }) => code.includes('periodMs'))?.code ?? ''],
+  ['example', readPage('examples/scheduled-job.mjs')],
+])('records the scheduled job of the %s after SIGTERM, and waits quietly for a distant period', async (_, code) => {
+  const recipe = code.replace(/^(?:import |const (?:client|job|periodMs) = |await client\.end).*\n/gm, '');
+  const program = `
+    const timers = await import('node:timers/promises');
+    const periodMs = 2 * Date.now();
+    let runs = 0;
+    const job = async () => { runs += 1; process.emit('SIGTERM'); };
+    const sleep = (...args) => { setImmediate(() => process.emit('SIGTERM')); return timers.setTimeout(...args); };
+    const setTimeout = sleep;
+    for (const instance of [1, 2]) { ${recipe} }
+    if (runs !== 1) console.error('The job ran', runs, 'times.');`;
+  expect(await runModule(withClient(program))).toEqual({ exitCode: 0, errors: '' });
+});
+
+it('overflows no timer in the client with waits of a month', async () => {
+  const program = `
+    const monthMs = 30 * 86_400_000;
+    const options = { deadlineMs: monthMs };
+    await client.put('a', '1', { ...options, lease: await client.grantLease(monthMs) });
+    for await (const change of client.watch({ key: 'a', fromRevision: 1 }, { ...options, maxOutageMs: monthMs })) break;
+    const first = await client.lock('job', { ...options, ttlMs: monthMs });
+    const second = client.lock('job', options);
+    await client.get('a', options);
+    await first.release();
+    await (await second).release();`;
+  expect(await runModule(withClient(program))).toEqual({ exitCode: 0, errors: '' });
+});

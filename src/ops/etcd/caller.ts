@@ -1,6 +1,7 @@
 /** Sends calls to the user's endpoints, and tries the next one as long as no write can be applied twice. */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
+import { LONGEST_TIMER_MS } from '../../base/wait.ts';
 import { toAbortError } from '../../client/call-errors.ts';
 import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
@@ -73,7 +74,7 @@ export class EtcdCaller {
       for (const [index, address] of candidates.entries()) {
         const leftMs = deadline.remainingMs;
         if (leftMs <= 0) throw finalError(last, deadline);
-        const timeoutMs = attemptTimeoutMs(leftMs, index === candidates.length - 1);
+        const timeoutMs = Math.min(LONGEST_TIMER_MS, attemptTimeoutMs(leftMs, index === candidates.length - 1));
         try {
           const response = await this.transport.call(address, method, request, { changes, needsLeader, signal, timeoutMs });
           this.noteAnswer(address.url);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterDriver } from '../../../src/ops/cluster/driver.ts';
 import { EtcdCaller } from '../../../src/ops/etcd/caller.ts';
@@ -197,4 +197,12 @@ it('refuses a snapshot whose checksum is wrong or missing', async () => {
   };
   expect(await save()).toEqual(parts);
   for (parts of [[database], [database.subarray(1), checksum]]) await expect(save()).rejects.toThrow(/checksum/);
+});
+
+it.each([2 ** 33, Number.POSITIVE_INFINITY])('overflows no timer with a deadline of %d ms', async (deadlineMs) => {
+  const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'kv/range' ? {} : undefined));
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  expect(await driver.kv.get('color', { deadlineMs })).toMatchObject({ kv: null });
+  expect(warn).not.toHaveBeenCalled();
 });

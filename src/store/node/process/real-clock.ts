@@ -1,6 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { asMillis, asWallClockTime } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { setLongTimeout } from '../../../base/wait.ts';
 import type { ReplicaClock } from '../../replica/ports.ts';
 
 /** Callbacks that wait for the next turn of the event loop. One setImmediate runs them all, unless they take long. */
@@ -39,10 +40,7 @@ function runDue(): void {
 export const systemClock: ReplicaClock = {
   now: () => asMillis(performance.now()),
   wallTime: () => asWallClockTime(Date.now()),
-  after: (delay, run) => {
-    const timer = setTimeout(run, delay);
-    return () => clearTimeout(timer);
-  },
+  after: (delay, run) => setLongTimeout(run, delay),
   // Runs a callback after the poll phase of the event loop, in which all received data is read. The callback can thus handle all
   // of that data together.
   soon: (run) => {

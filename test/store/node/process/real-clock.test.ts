@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { asMillis } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { systemClock } from '../../../../src/store/node/process/real-clock.ts';
 
@@ -58,4 +59,11 @@ it('reads the sockets again if the extra read was itself a much longer turn', as
   });
   await ran;
   expect(seen).toEqual(['end of the long turn', 'callback']);
+});
+
+it("waits for a time that Node's own timer cannot hold", async () => {
+  const run = vi.fn();
+  onTestFinished(systemClock.after(asMillis(2 ** 31), run));
+  await new Promise<void>((resolve) => systemClock.after(asMillis(2), resolve));
+  expect(run).not.toHaveBeenCalled();
 });
