@@ -5,7 +5,7 @@ import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import type { ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { isServing } from './connectivity.ts';
 import { findOtherLives } from './diagnosis/lives.ts';
-import { countTolerated, formatTolerated, hasBlockedDisk, hasQuorum, observeMargin, withoutNodes } from './diagnosis/margin.ts';
+import { countTolerated, formatTolerated, hasQuorum, listBlockedDisks, observeMargin, withoutNodes } from './diagnosis/margin.ts';
 import { listLossyLinks } from './diagnosis/packet-loss.ts';
 import { isReporting } from './diagnosis/reports.ts';
 import { describeRisk } from './diagnosis/risks.ts';
@@ -33,7 +33,7 @@ export function judgeStop(cluster: ClusterStatus, ids: readonly NodeId[], needed
   const others = cluster.nodes.filter(({ id }) => !ids.includes(id) && now.quorums.flat().includes(id));
   const remaining = others.map(({ id }) => id).filter((id) => after.running.has(id));
   const describe = (node: ObservedNode): string =>
-    (working.running.has(node.id) && describeRisk(cluster, node)) || describeUnfit(node, leader);
+    (working.running.has(node.id) && describeRisk(cluster, node)) || describeUnfit(node, cluster);
   const reasons = [
     ...others.filter(({ id }) => !remaining.includes(id)).map((node) => `${node.id} ${describe(node)}.`),
     ...lossy
@@ -82,12 +82,12 @@ function listLacking({ leader, nodes }: ClusterStatus, index: number): readonly 
 const isOnlyHeard = ({ route, silence, state }: ObservedNode): boolean =>
   state === 'up' && silence !== undefined && route?.isUnsupported === true;
 
-function describeUnfit(node: ObservedNode, leader: NodeId | null): string {
+function describeUnfit(node: ObservedNode, cluster: ClusterStatus): string {
   if (node.state !== 'up' && node.unknown === undefined) return `is ${node.state}`;
   if (isOnlyHeard(node)) return 'cannot be asked from here';
   if (!isReporting(node)) return 'does not answer';
   if (!isServing(node)) return 'does not serve';
   if (node.status.repairing) return 'cannot vote until the leader has restored its log';
-  if (hasBlockedDisk(node)) return 'cannot write to its disk';
-  return node.status.leader === leader ? 'is still catching up' : 'does not follow the leader';
+  if (listBlockedDisks(cluster).includes(node.id)) return 'cannot write to its disk';
+  return node.status.leader === cluster.leader ? 'is still catching up' : 'does not follow the leader';
 }

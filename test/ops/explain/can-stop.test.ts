@@ -6,7 +6,7 @@ import { predictActionConsequence } from '../../../src/ops/explain/consequence.t
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
-import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
+import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-picture.ts';
 import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 
 const ids = (text: string) => (text === '' ? [] : text.split(',').map(asNodeId));
@@ -36,6 +36,11 @@ describe('a voter that could not replace another', () => {
     expect(countSpareNodes(cluster)).toBe(0);
     expect(predictActionConsequence(cluster, { type: 'kill', nodes: ids('n2'), forMs: null }).text).toContain('writes stop');
   });
+});
+
+it.each(['hang', 'full'])('names the disk of an idle voter with the fault %s', (effect) => {
+  const cluster = { ...three, faults: [fakeFault(1, `disk n3 --${effect}`, { kind: 'disk' })] };
+  expect(judgeStop(cluster, ids('n2'))).toMatchObject({ canStop: false, reasons: ['n3 cannot write to its disk.'] });
 });
 
 describe('stopping nodes', () => {

@@ -24,7 +24,7 @@ export const hasBlockedDisk = (node: ObservedNode): boolean =>
   isReporting(node) && (node.status.fullDisk !== undefined || isDiskStalled(node));
 
 /** An idle node has not noticed the fault of its disk yet, but could not store the next write. */
-const listBlockedDisks = ({ faults, nodes }: ClusterStatus): readonly NodeId[] => [
+export const listBlockedDisks = ({ faults, nodes }: ClusterStatus): readonly NodeId[] => [
   ...nodes.filter(hasBlockedDisk).map(({ id }) => id),
   ...listNodesWithBlockingFault(faults),
 ];
