@@ -19,8 +19,17 @@ const YAML_TO_JSON = `/usr/bin/python3 -c 'import json, sys, yaml; print(json.du
 const PROGRAMS = ['openssl', 'python3-yaml'];
 const NEEDS_COMPOSE = needsSandbox(...PROGRAMS, 'docker-compose');
 
-const mountsOf = (site: Containers, volumes: readonly string[]): readonly string[] =>
-  volumes.map((mount) => mount.replace(/^[^/:]+/, (name) => site.imageVolume(name)).replace(/,z$/, ''));
+const findCompose = (): string =>
+  spawnSync('docker', ['compose', 'version']).status === 0 ? 'docker compose' : 'docker-compose';
+
+/** Compose 1 prints the short form of a mount, and later versions print the long one. */
+type Mount = string | { readonly source: string; readonly target: string; readonly read_only?: boolean };
+
+const toShortForm = (mount: Mount): string =>
+  typeof mount === 'string' ? mount : `${mount.source}:${mount.target}:${mount.read_only ? 'ro' : 'rw'}`;
+
+const mountsOf = (site: Containers, volumes: readonly Mount[]): readonly string[] =>
+  volumes.map(toShortForm).map((mount) => mount.replace(/^[^/:]+/, (name) => site.imageVolume(name)).replace(/,z$/, ''));
 
 /** Waits until a node serves the certificate that is now in its folder. */
 function untilServed(site: Containers, id: string, port: number, dir: string): Promise<unknown> {
@@ -65,7 +74,7 @@ it.runIf(RUNS_FULL_SEARCHES).concurrent('runs the Compose file', NEEDS_COMPOSE, 
   onTestFinished(() => site.close());
   await site.run({ ...site.desk, command: rk('init --for compose --host-name kv --out dev') });
   const dir = join(site.root, 'desk/dev');
-  const [{ services }] = JSON.parse(await sh(`docker-compose --profile tools config | ${YAML_TO_JSON}`, dir));
+  const [{ services }] = JSON.parse(await sh(`${findCompose()} --profile tools config | ${YAML_TO_JSON}`, dir));
   const aliases = ids.flatMap((id) => services[id].networks.default.aliases.map((name: string) => [name, id]));
   const containerOf = (id: string, command?: readonly string[]): Container => {
     const service = services[id];
@@ -124,7 +133,7 @@ it.runIf(RUNS_FULL_SEARCHES).concurrent('runs a rootless Compose file', NEEDS_CO
   await site.run({ ...site.desk, command: rk('init --for compose --rootless --nodes 1 --out dev') });
   // A rootless engine shows the operator's files as those of root, who has no capabilities in the container.
   const [{ services }] = JSON.parse(
-    await sh(`chown -R 0:0 . && docker-compose config | ${YAML_TO_JSON}`, join(site.root, 'desk/dev')),
+    await sh(`chown -R 0:0 . && ${findCompose()} config | ${YAML_TO_JSON}`, join(site.root, 'desk/dev')),
   );
   const { command, group_add: groups, user, volumes } = services.n1;
   const node = { machine: 'n1', names: {}, user, groups, mounts: mountsOf(site, volumes) };
