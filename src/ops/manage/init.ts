@@ -35,6 +35,7 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
     clusterName,
     settings: nodeSettings(flags),
     ...(image !== null && { image }),
+    hasManualRollout: flags.manualRollout,
   });
   warnOfFolderSettings(io, created.dir, nodeSettings(flags), machines.length, true);
   if (machines.length % 2 === 0 && !globals.quiet) {
@@ -45,8 +46,9 @@ export async function runInitCommand({ io, globals, flags }: CliCommandInvocatio
   return 0;
 }
 
-function refuseMisplacedFlags({ for: platform, image, namespace, node, nodes, rootless }: InitFlags): void {
+function refuseMisplacedFlags({ for: platform, image, manualRollout, namespace, node, nodes, rootless }: InitFlags): void {
   if (rootless && platform !== 'compose') throw new UsageError('--rootless needs --for compose');
+  if (manualRollout && platform !== 'kubernetes') throw new UsageError('--manual-rollout needs --for kubernetes');
   if (namespace !== null && platform !== 'kubernetes') throw new UsageError('--namespace needs --for kubernetes');
   if (platform === null || platform === 'systemd') {
     if (image !== null) throw new UsageError('--image needs --for compose or --for kubernetes');

@@ -50,16 +50,21 @@ export function serviceNames({ name, namespace }: StatefulSetName): readonly str
   return ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map((suffix) => name + suffix);
 }
 
+export interface KubernetesOptions {
+  readonly hasLimitedTokens?: boolean;
+  readonly hasManualRollout?: boolean;
+}
+
 export function kubernetesFiles(
   { configs, image }: DeploymentPlan,
   deployment: DeploymentOn<'kubernetes'>,
-  hasLimitedTokens: boolean,
+  { hasLimitedTokens = false, hasManualRollout = false }: KubernetesOptions,
 ): readonly DeploymentFile[] {
   const [config] = configs;
   if (config === undefined) return [];
   const set = { name: config.clusterName, namespace: deployment.namespace };
   return [
-    { path: 'kubernetes.yaml', text: objects(set, config, image), isEditable: true },
+    { path: 'kubernetes.yaml', text: objects(set, config, image, hasManualRollout), isEditable: true },
     { path: 'kustomization.yaml', text: kustomization(set, config, deployment, hasLimitedTokens), isEditable: false },
   ];
 }
@@ -162,7 +167,17 @@ function budgetPatch(name: string, voters: number): string {
 `;
 }
 
-function objects(set: StatefulSetName, { etcdApi, members, quotaBytes = 0 }: NodeConfig, image: string): string {
+const ROLLOUT_WARNING = `# A change of the pods starts a rollout, which deletes a pod even while another one is not ready. To restart them safely, first
+# follow the section Upgrade of: raftkv-tui help operate/containers.md`;
+const MANUAL_ROLLOUT_NOTE = `# A change reaches a pod only when you delete it. To do that safely, follow the section
+# "Restart one node at a time" of: raftkv-tui help operate/containers.md`;
+
+function objects(
+  set: StatefulSetName,
+  { etcdApi, members, quotaBytes = 0 }: NodeConfig,
+  image: string,
+  hasManualRollout: boolean,
+): string {
   const name = yaml(set.name);
   const labels = `{ app.kubernetes.io/name: raftkv-tui, app.kubernetes.io/instance: ${name} }`;
   const ports = Object.entries({ raftkv: PORT, ...(etcdApi && { etcd: etcdApi.port }) });
@@ -172,8 +187,7 @@ function objects(set: StatefulSetName, { etcdApi, members, quotaBytes = 0 }: Nod
   const memory = `${256 + Math.ceil((3 * quotaBytes) / MIB)}Mi`;
   const storage = `${Math.max(10, 1 + Math.ceil((2 * quotaBytes) / GIB))}Gi`;
   return `# Edit this file as you need, and apply it with kubectl apply -k. kustomization.yaml adds the members and the Secret.
-# A change of the pods starts a rollout, which deletes a pod even while another one is not ready. To restart them safely, first
-# follow the section Upgrade of: raftkv-tui help operate/containers.md
+${hasManualRollout ? MANUAL_ROLLOUT_NOTE : ROLLOUT_WARNING}
 apiVersion: v1
 kind: Service
 metadata:
@@ -213,7 +227,7 @@ spec:
   serviceName: ${set.name}-peers
   # The first node cannot become ready without the others.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  minReadySeconds: 10${hasManualRollout ? '\n  updateStrategy:\n    type: OnDelete' : ''}
   selector:
     matchLabels: ${labels}
   template:

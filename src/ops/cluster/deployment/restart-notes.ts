@@ -19,7 +19,7 @@ export function describeRestarts(deployment: Deployment, name: string, { path, b
   if (deployment.platform === 'compose' && path === 'compose.yaml' && hasChangedService(before, after))
     return [
       'compose.yaml has changed for existing nodes, so docker compose up without a name would restart them all at once.',
-      `Apply it to one node at a time: ${canStop('NODE')} && ${start(['--wait', 'NODE'])}`,
+      `In its folder, apply it to one node at a time: ${canStop('NODE')} && ${start(['--wait', 'NODE'])}`,
     ];
   if (deployment.platform !== 'kubernetes' || POD_TEMPLATE.exec(before)?.[0] === POD_TEMPLATE.exec(after)?.[0]) return [];
   return [

@@ -46,6 +46,8 @@ export interface MachineFoldersOptions extends NodeSurroundings {
   readonly settings?: SharedNodeSettings;
   /** The image of the containers. */
   readonly image?: string;
+  /** Whether Kubernetes updates a pod only when it is deleted. */
+  readonly hasManualRollout?: boolean;
   /** Writes initial data into each node's empty data folder. If it rejects, all created folders are removed. */
   readonly fillDataDir?: (dataDir: string, node: CreatedNodeIdentity) => Promise<void>;
 }
@@ -81,7 +83,10 @@ export async function createMachineFolders(options: MachineFoldersOptions): Prom
     const problem = findConfigProblem(config);
     if (problem !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
   }
-  const files = deploymentFiles(options.deployment ?? null, configs, { image: options.image });
+  const files = deploymentFiles(options.deployment ?? null, configs, {
+    image: options.image,
+    hasManualRollout: options.hasManualRollout === true,
+  });
   await refuseUsedFolder(dir);
   await mkdir(dirname(dir), { recursive: true });
   const draft = join(dirname(dir), `.new-${basename(dir)}-${randomBytes(6).toString('hex')}`);

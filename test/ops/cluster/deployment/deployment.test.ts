@@ -56,6 +56,7 @@ it.each([
   ['--for systemd', 'needs a --node'],
   ['--for systemd --node n1=a:1 --image a', '--image needs'],
   ['--for kubernetes --rootless', '--rootless needs'],
+  ['--for compose --manual-rollout', '--manual-rollout needs'],
   ['--for compose --namespace a', '--namespace needs'],
   ['--for compose --node n1=127.0.0.1:7000', 'a host name of its own'],
   ['--for compose --node n1=a:1 --node n2=a:2', 'a host name of its own'],
@@ -228,4 +229,14 @@ it('dials a node of Compose at the port that it publishes, and then by its name'
 it('gives etcdctl the port that Compose publishes', async () => {
   await init('--for compose --nodes 2 --etcd-api');
   expect((await cli('env --cluster', at(''))).out).toContain('ETCDCTL_ENDPOINTS=127.0.0.1:2379;');
+});
+
+it.each([
+  ['--for kubernetes', false],
+  ['--for kubernetes --manual-rollout', true],
+])('keeps the update strategy of init %s through a member change', async (flags, isManual) => {
+  await init(`${flags} --namespace shop --nodes 1`);
+  await changeMembers(...pods(0, 1));
+  expect(text('kubernetes.yaml').includes('\n  updateStrategy:\n    type: OnDelete\n')).toBe(isManual);
+  expect(text('kubernetes.yaml').includes('starts a rollout')).toBe(!isManual);
 });
