@@ -55,12 +55,15 @@ describe('a service', needsSandbox(), () => {
       await expectLine('raftkv-tui init --for systemd --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod');
       for (const at of [1, 2, 3]) await expectLine(push(at), `Started n${at}`);
       await expectLine(`sudo install raftkv-tui ${FILE} && raftkv-tui put color red --cluster ./prod`);
-      await expectLine('raftkv-tui sync --cluster ./prod');
+
+      await expectLine('sh switch.sh n1 host2 raftkv-tui', 'this machine has n2', 1);
+      await expectLine(`head -c 9999 ${basename(tarball)} >cut.tgz && ! sh switch.sh n1 host1 cut.tgz`, 'npm');
+      await expectLine('ssh host1 sudo systemctl is-active raftkv && ssh host2 sudo systemctl is-active raftkv');
 
       await expectLine('sh switch.sh n1 host1 raftkv-tui', 'Started n1');
       await expectLine(showUnit, `ExecStart=${FILE} node --config`);
       await expectLine('sh upgrade.sh n1 host1 raftkv-tui', 'n1 can stop');
-      await expectLine(`sh switch.sh n1 host1 ${basename(tarball)}`, 'Started n1');
+      await expectLine(`sh switch.sh n1 host1 "$PWD/${basename(tarball)}"`, 'Started n1');
       await expectLine(showUnit, 'ExecStart=/usr/local/bin/node ');
       await expectLine('raftkv-tui get color --cluster ./prod', /^red$/);
 

@@ -56,4 +56,23 @@ sed -i.old 's/kv-0/kv-3/g' kv/access.json
 rk renew --cluster ./kv >/dev/null
 k apply --validate=strict -k kv
 [ "$(k get statefulset kv -o 'jsonpath={.spec.ordinals.start} {.spec.replicas}')" = '1 3' ]
+
+strategy() { k get statefulset "$1" -o 'jsonpath={.spec.updateStrategy.type}'; }
+
+echo "== The manual's patch and lines turn rollouts off, also for a StatefulSet that is created again."
+page=$root/docs/operate/containers.md
+[ "$(strategy kv)" = RollingUpdate ]
+eval "$(sed -n 's/^kubectl -n shop patch /k patch /p' "$page")"
+sed -n '/^```yaml/,/^```$/p' "$page" | sed '1d;$d' >lines
+sed -i.old '/minReadySeconds/r lines' kv/kubernetes.yaml
+k apply --validate=strict -k kv
+[ "$(strategy kv)" = OnDelete ]
+k delete statefulset kv
+k apply --validate=strict -k kv
+[ "$(strategy kv)" = OnDelete ]
+
+echo '== So does init --manual-rollout.'
+rk init --for kubernetes --manual-rollout --namespace shop --out manual >/dev/null
+k apply --validate=strict -k manual
+[ "$(strategy manual)" = OnDelete ]
 echo 'kube-apiserver accepts the deployment.'

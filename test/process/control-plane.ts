@@ -60,8 +60,14 @@ export class ControlPlane {
   }
 
   kubectl(line: string): Promise<string> {
+    return this.runScript(`kubectl ${line}`);
+  }
+
+  /** Skips each `kubectl -n NAME exec`, which needs a real kubelet. */
+  runScript(script: string): Promise<string> {
     const { network, root } = this.#site;
-    return sh(`${network.enter(DESK).join(' ')} kubectl --kubeconfig kubeconfig --cache-dir cache ${line}`, root);
+    const kubectl = `${network.enter(DESK).join(' ')} kubectl --kubeconfig kubeconfig --cache-dir cache`;
+    return sh(`kubectl() { [ "$3" = exec ] || ${kubectl} "$@"; }\n${script}`, root);
   }
 
   async close(): Promise<void> {

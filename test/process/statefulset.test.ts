@@ -1,7 +1,9 @@
-/** Member changes under the real controllers of Kubernetes. CI does not run this; CONTRIBUTING.md has the command. */
+/** Member changes and restarts under the real controllers of Kubernetes. CI does not run this; CONTRIBUTING.md has the command. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { parseExamples } from '../docs/examples.ts';
+import { readPage } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
 import { Containers, rk, untilSuccess } from './containers.ts';
 import { ControlPlane } from './control-plane.ts';
@@ -88,5 +90,28 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
     expect((await get('controllerrevisions')).items).toHaveLength(1);
     expect(plane.starts.toSorted()).toEqual([...POD_NAMES, 'kv-2', 'kv-3', 'kv-4'].toSorted());
     expect((await get('pdb kv')).spec.unhealthyPodEvictionPolicy).toBe('AlwaysAllow');
+  },
+);
+
+it.runIf(process.env['REAL_KUBERNETES'] === '1')(
+  "gives a new image only to the pod that the manual's script restarts",
+  { timeout: 600_000 },
+  async ({ onTestFinished }) => {
+    const site = new Containers(POD_NAMES);
+    const plane = new ControlPlane(site);
+    onTestFinished(() => plane.close().then(() => site.close()));
+    const [script] = parseExamples(readPage('docs/operate/containers.md')).flatMap((example) =>
+      'name' in example && example.name === 'restart-pod.sh' ? [example.text] : [],
+    );
+    await plane.open();
+    await site.run({ ...site.desk, command: rk('init --for kubernetes --manual-rollout --namespace shop --image old --out kv') });
+    await plane.kubectl('apply -k desk/kv');
+    await plane.kubectl("wait statefulset kv --for 'jsonpath={.status.availableReplicas}=3' --timeout 5m");
+    await plane.runScript("sed -i 's/image: .*/image: new/' desk/kv/kubernetes.yaml && kubectl apply -k desk/kv");
+    await plane.kubectl("wait statefulset kv --for 'jsonpath={.status.observedGeneration}=2' --timeout 5m");
+
+    expect(await plane.runScript(`set -- kv-0\n${script}`)).toContain('pod/kv-0 condition met');
+    expect(await plane.kubectl("get pods -o 'jsonpath={.items[*].spec.containers[0].image}'")).toBe('new old old');
+    expect(plane.starts.toSorted()).toEqual(['kv-0', 'kv-0', 'kv-1', 'kv-2']);
   },
 );
