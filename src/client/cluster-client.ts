@@ -74,7 +74,7 @@ interface Subscription {
 }
 
 interface TraceListener {
-  readonly onRecords: (records: readonly TraceRecord[], omitted: number) => void;
+  readonly onRecords: (records: readonly TraceRecord[], omitted: number, isComplete?: boolean) => void;
   readonly onEnd: () => void;
 }
 
@@ -407,8 +407,8 @@ export class ClusterClient extends KvClient {
     if (method === 'node.leader') this.#finder.noteNews(endpoint);
     if (method === 'kv.event') this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
     if (method === 'trace.records') {
-      const { records, omitted } = parseNotificationParams(method, params);
-      this.#traces.get(endpoint)?.onRecords(records, omitted);
+      const { records, omitted, isComplete } = parseNotificationParams(method, params);
+      this.#traces.get(endpoint)?.onRecords(records, omitted, isComplete);
     }
     const subscription = this.#subscriptions.get(endpoint);
     if (subscription === undefined || method !== 'node.event') return;

@@ -73,6 +73,10 @@ export const TRACE_METHOD_SPECS = {
         node: nodeIdSchema,
         records: traceRecordsSchema(),
         omitted: nonNegativeIntSchema.describe('Sent messages that were left out since the last notification.'),
+        isComplete: z
+          .boolean()
+          .optional()
+          .describe('False if any subscribed record was left out since then. Absent up to release 0.10.0.'),
       }),
     result: null,
     role: 'server',

@@ -5,14 +5,11 @@ import type { TraceService } from '../../net/api/trace-api.ts';
 import type { NotificationChannel } from '../../net/rpc/rpc-handler.ts';
 import type { CancelFunction } from '../../replica/ports.ts';
 import type { TraceRecord } from '../../replica/trace.ts';
+import { TraceSample } from '../../replica/trace-sample.ts';
 import { Tracer, type TraceSink } from './tracer.ts';
 
-/**
- * The sample is the first records with each peer in every window. Windows follow the wall clock, so both ends of a link record
- * the same stretch, and requests keep their replies.
- */
-const WINDOW_MS = 200;
-const RECORDS_PER_WINDOW = 16;
+/** A detailed subscription begins with this many records beyond the sample, so that one write can be followed under load. */
+const OPENING_BURST = 1_024;
 /** Pre-votes are kept apart until a vote follows: an isolated node asks forever, which must not evict the last election. */
 const MAX_PRE_VOTES = 128;
 /** Above this many unsent bytes a subscriber gets only elections. */
@@ -36,8 +33,11 @@ export class TracePublisher implements TraceSink, TraceService {
   #preVotes: TraceRecord[] = [];
   #waiting: TraceRecord[] = [];
   #omitted = 0;
-  #window = 0;
-  readonly #taken = new Map<NodeId, number>();
+  /** Whether any message, sent or received, was left out since the last flush. */
+  #hasGap = false;
+  /** What is left of the opening burst. Null once a message has been left out after it. */
+  #burst: number | null = null;
+  readonly #sample = new TraceSample();
   #cancelFlush: CancelFunction | null = null;
 
   constructor(node: NodeId, clock: TraceClock) {
@@ -52,12 +52,8 @@ export class TracePublisher implements TraceSink, TraceService {
 
   wants(peer: NodeId, isSent: boolean): boolean {
     if (!this.#isDetailed) return false;
-    const window = Math.floor(this.now() / WINDOW_MS);
-    if (window !== this.#window) this.#taken.clear();
-    this.#window = window;
-    const taken = this.#taken.get(peer) ?? 0;
-    this.#taken.set(peer, taken + 1);
-    if (taken < RECORDS_PER_WINDOW) return true;
+    if (this.#sample.take(peer, this.now()) || this.#takeFromBurst()) return true;
+    this.#hasGap = true;
     if (isSent) this.#omitted += 1;
     this.#flushSoon();
     return false;
@@ -75,6 +71,7 @@ export class TracePublisher implements TraceSink, TraceService {
     this.#flush();
     const isNew = !this.#subscribers.has(connection);
     this.#setSubscriber(connection, isDetailed);
+    if (isDetailed) this.#burst = OPENING_BURST;
     if (!isNew) return [];
     connection.whenClosed(() => this.#setSubscriber(connection, null));
     const buffered = [...this.#elections, ...this.#preVotes].filter(({ time }) => time > after);
@@ -84,6 +81,18 @@ export class TracePublisher implements TraceSink, TraceService {
   stop(): void {
     this.#flush();
     for (const connection of this.#subscribers.keys()) this.#setSubscriber(connection, null);
+  }
+
+  #takeFromBurst(): boolean {
+    if (this.#burst === null) return false;
+    if (this.#burst > 0) {
+      this.#burst -= 1;
+      return true;
+    }
+    // The records before the first gap leave in a notification of their own, which is complete.
+    this.#flush();
+    this.#burst = null;
+    return false;
   }
 
   #setSubscriber(connection: NotificationChannel, isDetailed: boolean | null): void {
@@ -109,13 +118,17 @@ export class TracePublisher implements TraceSink, TraceService {
     this.#cancelFlush?.();
     this.#cancelFlush = null;
     const [all, sampledOut] = [this.#waiting, this.#omitted];
+    const hasGap = this.#hasGap;
+    this.#hasGap = false;
     this.#waiting = [];
     this.#omitted = 0;
     for (const [connection, isDetailed] of this.#subscribers) {
       const records = isDetailed && connection.bufferedBytes <= LAGGING_BYTES ? all : all.filter(({ isElection }) => isElection);
       const omitted = isDetailed ? sampledOut + countSent(all) - countSent(records) : 0;
+      const isComplete = !isDetailed || (!hasGap && records.length === all.length);
       if (connection.bufferedBytes > STUCK_BYTES) connection.terminate();
-      else if (records.length + omitted > 0) connection.notify('trace.records', { node: this.#node, records, omitted });
+      else if (records.length > 0 || !isComplete)
+        connection.notify('trace.records', { node: this.#node, records, omitted, isComplete });
     }
   }
 }

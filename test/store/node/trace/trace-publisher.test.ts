@@ -47,14 +47,22 @@ function setUp() {
     },
   });
   const subscribe = (isDetailed: boolean, after = 0) => {
-    const got = { records: [] as TraceRecord[], omitted: 0, close: () => {}, bufferedBytes: 0, isTerminated: false };
+    const got = {
+      records: [] as TraceRecord[],
+      omitted: 0,
+      complete: [] as unknown[],
+      close: () => {},
+      bufferedBytes: 0,
+      isTerminated: false,
+    };
     const connection = {
       get bufferedBytes() {
         return got.bufferedBytes;
       },
       notify: (_: string, params: unknown) => {
-        const { records, omitted } = parseNotificationParams('trace.records', params);
+        const { records, omitted, isComplete } = parseNotificationParams('trace.records', params);
         got.records.push(...records);
+        got.complete.push(isComplete);
         got.omitted += omitted;
         return true;
       },
@@ -89,9 +97,18 @@ describe('the trace of a real node', () => {
     send(vote(2), 1_000);
     flush();
     const appends = kinds(got.records).filter((kind) => kind === 'append').length;
-    expect(appends).toBe(32);
+    expect(appends).toBe(32 + 1_024);
     expect(appends + got.omitted).toBe(10_000);
     expect(got.records).toHaveLength(appends + 1_000);
+  });
+
+  it('sends the opening burst apart from the first gap, and reports a gap of received messages too', () => {
+    const { publisher, subscribe, send, flush } = setUp();
+    const got = subscribe(true);
+    send(append(1), 32 + 1_024);
+    expect(publisher.wants(route.to, false)).toBe(false);
+    flush();
+    expect(got).toMatchObject({ omitted: 0, complete: [true, true, true, false] });
   });
 
   it('keeps the last election for a later subscriber, through load and endless pre-votes', () => {
