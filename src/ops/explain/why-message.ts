@@ -2,7 +2,7 @@
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { MessageVerdict } from '../../store/raft/verdict.ts';
 import type { DropReason, MessageKind, ReceivedRecord, TracedMessage } from '../../store/replica/trace.ts';
-import type { MessageRow } from '../cluster/trace/message-log.ts';
+import type { MessageRow, TraceRow } from '../cluster/trace/message-log.ts';
 
 export type OutcomeTone = 'good' | 'bad' | 'plain';
 
@@ -161,6 +161,33 @@ export function explainOutcome({ end, message: { from, to, kind, fields } }: Pic
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
   const context = { from, to, fields, receiver: end.receiver, vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote' };
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
+}
+
+/** Explains an answer that reports a lower index than an earlier one, as in 13, 12, 13. Null for any other message. */
+export function explainLowerAnswer(row: MessageRow, rows: readonly TraceRow[]): string | null {
+  const { kind, from, to, fields } = row.message;
+  if (kind !== 'append-reply' || fields['matchIndex'] === null) return null;
+  const highest = findHighestConfirmed(row, rows);
+  // The hint is the end of the follower's log. If that is lower too, the answer was delayed or the disk was lost.
+  if (Number(fields['matchIndex']) >= highest || Number(fields['hintIndex']) < highest) return null;
+  return [
+    `${from} has already confirmed ${highest} and still has it, so this ${fields['matchIndex']} is harmless: ${to} keeps the highest index.`,
+    'A follower confirms an entry as soon as its disk has it. If a heartbeat is already waiting, it answers that with the index from before the disk write.',
+    'A late or repeated message can have the same effect.',
+  ].join(' ');
+}
+
+/** The highest index that the same follower has confirmed in the same term, before this answer. */
+function findHighestConfirmed({ id, message }: MessageRow, rows: readonly TraceRow[]): number {
+  let highest = 0;
+  for (const row of rows) {
+    if (row.id === id) break;
+    if (row.type !== 'message' || row.end?.type === 'dropped') continue;
+    const { from, fields } = row.message;
+    if (from === message.from && fields['term'] === message.fields['term'])
+      highest = Math.max(highest, Number(fields['matchIndex'] ?? 0));
+  }
+  return highest;
 }
 
 /** A message with its main fields, the longest form first. All but the last have the paper's names: `RequestVote T3 last 7/T2`. */

@@ -17,7 +17,7 @@ import { notify, readOnlyReason, type State } from '../../state/state.ts';
 import { startTraceFeed } from './feed.ts';
 import { cursorOf, hasMessageFocus, listTraceLines, selectedLine, traceView } from './lines.ts';
 import { toggleHint } from './narration-dock.ts';
-import { describeLine } from './text.ts';
+import { describeLine, explainLowerLine } from './text.ts';
 import { renderTraceView } from './view.ts';
 
 const virtual = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'virtual-time' });
@@ -85,6 +85,16 @@ function changeSpeed(state: State, isFaster: boolean): State {
 const toggleHeartbeats = (state: State): State =>
   traceView.set(state, { showsHeartbeats: !traceView.get(state).showsHeartbeats });
 
+function explainSelectedAnswer(state: State): string | null {
+  const line = state.debug === null ? selectedLine(state) : null;
+  return line && explainLowerLine(state, line);
+}
+
+function explainSelection(state: State): State {
+  const text = explainSelectedAnswer(state);
+  return text === null ? WHY.run(state) : show(state, 'output', { title: 'why this index is lower', lines: [text], prose: true });
+}
+
 const STEPS =
   /^(?:time-|event-|election-|freeze|drop|deliver|hold|duplicate|last|nominate|replicate|propose|kill|next-change|take-back)/;
 
@@ -129,7 +139,11 @@ export const messagesView: View = {
     ...RATE_KEYS,
     FAULT_MENU,
     OPEN,
-    { ...WHY, isOffered: () => false },
+    {
+      ...WHY,
+      run: explainSelection,
+      isOffered: (state) => traceView.get(state).cursor !== null && explainSelectedAnswer(state) !== null,
+    },
     FILTER,
     ...HEAL_KEYS,
     RESTART,

@@ -4,11 +4,11 @@ import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
 import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../../base/text/wording.ts';
 import type { MessageRow } from '../../../ops/cluster/trace/message-log.ts';
-import { explainOutcome, listMessageFields, rpcNameOf } from '../../../ops/explain/why-message.ts';
+import { explainLowerAnswer, explainOutcome, listMessageFields, rpcNameOf } from '../../../ops/explain/why-message.ts';
 import type { TracedMessage } from '../../../store/replica/trace.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { State } from '../../state/state.ts';
-import type { TraceLine } from './lines.ts';
+import { type TraceLine, traceView } from './lines.ts';
 
 export function formatTraceTime({ debug, wall }: Pick<State, 'debug' | 'wall'>, time: number): string {
   return debug === null ? formatPastTime(Math.floor(time), wall) : `${time.toFixed(1)} ms`;
@@ -46,13 +46,20 @@ export function explainLine(state: State, line: TraceLine): string {
   return `${rpcNameOf(row.message)}: ${isWaiting ? `It waits for ${row.message.to} to handle it.` : explainOutcome(row)}`;
 }
 
+/** Null unless the line is an answer with a lower index than an earlier one. */
+export function explainLowerLine(state: State, line: TraceLine): string | null {
+  if (line.type !== 'row' || line.row.type !== 'message') return null;
+  return explainLowerAnswer(line.row, traceView.get(state).trace?.rows ?? []);
+}
+
 /** The page that Enter opens. */
 export function describeLine(state: State, line: TraceLine): { readonly title: string; readonly lines: readonly string[] } {
   const message = messageOf(line);
   const why = explainLine(state, line);
   if (message === null) return { title: formatTraceTime(state, line.time), lines: [why] };
   const table = (rows: readonly (readonly string[])[]): readonly string[] => alignTextColumns(rows).map((text) => `  ${text}`);
-  const lines = [why, '', ...table(listMessageFields(message))];
+  const lower = explainLowerLine(state, line);
+  const lines = [why, ...(lower === null ? [] : [lower]), '', ...table(listMessageFields(message))];
   if (line.type === 'row' && line.row.type === 'message') {
     const { sent, end } = line.row;
     const times = [sent, end].flatMap((record) =>
