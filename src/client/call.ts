@@ -25,6 +25,8 @@ export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOp
   readonly isPending?: boolean;
   /** A range without values must still have the leases of its keys, which etcd 3.7 leaves out. */
   readonly needsLeases?: boolean;
+  /** Gets the session and the sequence number of a write, which identify its log entry. */
+  readonly onNumbered?: (request: { readonly session: number; readonly sequence: number }) => void;
 }
 
 export interface RetryUnknownOptions extends CallOptions {
@@ -81,6 +83,13 @@ export function routeOf(method: RpcMethodName): Route {
 export function isReadOnly(method: RpcMethodName): boolean {
   if (method === 'lease.keepAlive' || method === 'session.open' || method === 'etcd.call' || method === 'kv.batch') return false;
   return RPC_METHODS[method].role === 'client' && routeOf(method) !== 'write';
+}
+
+/** Whether a call is a write that gets a log entry. A transaction that only reads gets none. */
+export function appendsEntry(method: RpcMethodName, params: unknown): boolean {
+  if (method !== 'kv.txn') return routeOf(method) === 'write';
+  const { success = [], failure = [] } = params as RpcMethodParamsInput<'kv.txn'>;
+  return [...success, ...failure].some(({ type }) => type !== 'range');
 }
 
 export function isStale(params: unknown): boolean {

@@ -6,8 +6,8 @@ import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
-import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../store/wire/methods.ts';
-import type { PutBatch, RetryUnknownOptions, RouteOptions } from '../call.ts';
+import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
+import { appendsEntry, type PutBatch, type RetryUnknownOptions, type RouteOptions } from '../call.ts';
 import {
   failInNextTurn,
   forCaller,
@@ -88,13 +88,13 @@ export class ExactlyOnceWriter {
     options: RouteOptions,
     after: Promise<void> | null,
   ): Promise<RpcMethodResult<M>> {
-    const { isBackground = false, ordered = true } = options;
+    const { isBackground = false, ordered = true, onNumbered } = options;
     const time = this.#timeOf(options);
     // Validates the parameters of a write first, so that an invalid write opens no session.
     const valid = parseRpcParams(method, params);
     const place = this.#context.order.enter(ordered && !isBackground ? footprintOf(method, valid) : NO_KEYS);
-    const changes = method !== 'kv.txn' || hasChanges(valid as RpcMethodParams<'kv.txn'>);
-    const write = new SessionWrite(this.#context, place, { method, params, changes, isBackground });
+    const changes = method !== 'kv.txn' || appendsEntry(method, valid);
+    const write = new SessionWrite(this.#context, place, { method, params, changes, isBackground, onNumbered });
     const calledAt = this.#context.runtime.clock.now();
     this.#pendingCount += 1;
     try {
@@ -205,10 +205,6 @@ export class ExactlyOnceWriter {
     this.#sessionProblem = null;
     return session;
   }
-}
-
-function hasChanges({ failure, success }: RpcMethodParams<'kv.txn'>): boolean {
-  return [...success, ...failure].some(({ type }) => type !== 'range');
 }
 
 function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {

@@ -6,6 +6,7 @@ import { cancellationKeyOf } from '../../store/wire/cancellation.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
+import type { RouteOptions } from '../call.ts';
 import { CLIENT_CLOSED, refusalIn, SUPERSEDED, toAbortError } from '../call-errors.ts';
 import { type AttemptGate, type Caller, type ClientCall, mayMeanUnknownParameter, WriteSessionExpiredError } from '../caller.ts';
 import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
@@ -49,6 +50,7 @@ export interface WriteRequest {
   readonly changes: boolean;
   /** True if the write is never retried after an unknown outcome. It must not be ordered. */
   readonly isBackground: boolean;
+  readonly onNumbered?: RouteOptions['onNumbered'];
 }
 
 export interface WriteTime {
@@ -241,6 +243,7 @@ export class SessionWrite {
       this.#ticket = session.next() ?? (await session.ticket(time.deadline));
       if (this.#ticket === null) throw this.#neverSent(time.deadline);
       const { request } = this.#ticket;
+      this.request.onNumbered?.(request);
       const { turn, leave } = window.enter(estimateJsonUnits(params));
       try {
         if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT) throw this.#neverSent(time.deadline);

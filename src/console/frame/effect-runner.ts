@@ -22,9 +22,11 @@ import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
 import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import { withTargets } from '../actions/commands.ts';
 import { keyFor } from '../input/keymap.ts';
+import { JourneyRecorder } from '../state/journey-recorder.ts';
 import { keyJournal } from '../state/key-journal.ts';
 import { clientAt, markAsPast } from '../state/key-moment.ts';
-import type { Effect, Message, Task } from '../state/messages.ts';
+import { lastWrite } from '../state/last-write.ts';
+import type { Effect, Message, Task, TypedWrite } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
 import { hasNextStep, PLAY_STEP_MS, playback } from '../state/playback.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
@@ -59,6 +61,7 @@ const MAX_SHOWN = 200;
 
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
+  readonly journeys: JourneyRecorder;
   readonly #deps: EffectContext;
   readonly #controls: ConsoleControls = {
     saveRecording: (file) => this.#deps.saveRecording(file),
@@ -89,6 +92,7 @@ export class EffectRunner {
 
   constructor(deps: EffectContext) {
     this.#deps = deps;
+    this.journeys = new JourneyRecorder(deps.driver, deps.clock);
     this.traffic = new TrafficGenerator(deps.driver.kv, (report) => {
       const message = { type: 'traffic', report } as const;
       if (report.isRunning === deps.state().traffic.isRunning) deps.take(message);
@@ -163,9 +167,22 @@ export class EffectRunner {
     const running = new AbortController();
     this.#tasks.get(task.name)?.abort();
     this.#tasks.set(task.name, running);
-    const result = await task.run({ driver, signal: running.signal, openEditor });
+    const label = task.journeyLabel;
+    const followed =
+      label === undefined ? null : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
+    const result = await task.run({ driver: followed?.driver ?? driver, signal: running.signal, openEditor });
+    followed?.end();
     const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
     this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
+  }
+
+  /** Draws only if the offer appears or a page is open. A frame at the start of a write would delay it. */
+  #reportJourney(write: TypedWrite): void {
+    defer(() => {
+      const state = this.#deps.state();
+      const isVisible = write.journey !== 'pending' && (lastWrite.get(state).journey === 'pending' || state.overlay !== null);
+      this.#deps[isVisible ? 'dispatch' : 'take']({ type: 'journey', write });
+    });
   }
 
   async #debug(request: DebuggerRequest): Promise<void> {
@@ -226,9 +243,8 @@ export class EffectRunner {
     this.#deps.dispatch({ type: 'completed', line, completion });
   }
 
-  #context(marked: readonly NodeId[], cursor: NodeId | null): CommandContext {
+  #context(marked: readonly NodeId[], cursor: NodeId | null, present: ClusterDriver = this.#deps.driver): CommandContext {
     const { moment, status, events, lastFailure, ...state } = this.#deps.state();
-    const { driver: present } = this.#deps;
     const driver = moment === null ? present : recordedDriver(status, events.items, clientAt(state, moment, present.kv));
     const reason = readOnlyReason({ ...state, moment });
     return {
@@ -254,7 +270,8 @@ export class EffectRunner {
     if (effect.isConfirmed && asked?.id === id) return asked.run();
     const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
     const { moment } = this.#deps.state();
-    const context = { ...this.#context(effect.marked, effect.cursor), emit: batcher.emit };
+    const followed = this.journeys.follow((journey) => this.#reportJourney({ id, label: redactCommand(line, false), journey }));
+    const context = { ...this.#context(effect.marked, effect.cursor, followed.driver), emit: batcher.emit };
     const prepared = parseShellLineToCommand(line, context);
     const finish = (result: CommandResult, change: string | null = null, action: ClusterAction | null = null): void =>
       this.#deps.dispatch({ type: 'finished', id, line, result, where, change, action });
@@ -265,6 +282,7 @@ export class EffectRunner {
       if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
       const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
       batcher.flush();
+      followed.onResult(prepared.command, result);
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
       finish(
         markAsPast(result, spec, moment, this.#deps.state().wall),

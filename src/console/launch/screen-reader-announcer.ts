@@ -11,8 +11,10 @@ import { applyRecentFaults } from '../../ops/explain/recent-faults.ts';
 import { ShellSession } from '../../ops/shell/shell-session.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { shellHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { SYSTEM_TIMERS } from '../frame/feed.ts';
 import { healthOf, listCauses, nextStepOf } from '../state/diagnosis.ts';
 import { describeLastElection, ELECTION_OFFER } from './spoken-election.ts';
+import { SpokenJourney } from './spoken-journey.ts';
 import { announceStaleKeys } from './spoken-keys.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
@@ -25,10 +27,16 @@ export async function runScreenReaderConsole(
   writable: boolean,
 ): Promise<number> {
   const limits = writable ? {} : { readOnlyReason: 'Read-only. To allow changes: attach --write' };
-  const session = new ShellSession(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
+  const journey = new SpokenJourney(driver, SYSTEM_TIMERS, (text) => session.announce(text));
+  const answerLine = (line: string): readonly string[] | null => {
+    if (/^(p|play)$/i.test(line)) return describeLastElection(driver);
+    return /^(j|journey)$/i.test(line) ? journey.answer() : null;
+  };
+  const session: ShellSession = new ShellSession(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
     ...limits,
     spoken: true,
-    answerLine: (line) => (/^(p|play)$/i.test(line) ? describeLastElection(driver) : null),
+    answerLine,
+    observeCommand: () => journey.observeCommand(),
   });
   const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text), Date.now, globals.clusterFlags);
   speaker.start();
@@ -36,6 +44,7 @@ export async function runScreenReaderConsole(
     return await session.run();
   } finally {
     speaker.stop();
+    journey.stop();
   }
 }
 

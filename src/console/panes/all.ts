@@ -14,6 +14,7 @@ import { faultMenu } from './fault-menu/fault-menu.ts';
 import { faultsView } from './faults/faults.ts';
 import { filterPrompt } from './filter/filter.ts';
 import { helpPage } from './help/help.ts';
+import { journeyPage } from './journey/journey.ts';
 import { keyPage } from './key/key.ts';
 import { keyAction } from './keys/action.ts';
 import { keysView } from './keys/keys.ts';
@@ -59,6 +60,7 @@ export const PANES = register({
     keyPage,
     valueEditor,
     keyAction,
+    journeyPage,
   ],
   docks: [narrationDock, lessonDock, answerDock],
 });

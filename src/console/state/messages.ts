@@ -9,6 +9,7 @@ import type { MessageTrace } from '../../ops/cluster/trace/message-log.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
 import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import type { ActionConsequence } from '../../ops/explain/consequence.ts';
+import type { Journey, NoJourney } from '../../ops/explain/journey/journey.ts';
 import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { Size } from '../drawing/layout.ts';
@@ -37,6 +38,13 @@ export interface Question extends Command {
   readonly consequence: ActionConsequence;
 }
 
+export interface TypedWrite {
+  /** That of its command in the transcript. Null if a dialog has sent the write. */
+  readonly id: number | null;
+  readonly label: string;
+  readonly journey: Journey | NoJourney;
+}
+
 export type Message =
   | (Stamped & {
       readonly type: 'data';
@@ -57,6 +65,7 @@ export type Message =
       /** In virtual time, `events` replaces the console's list: a step back takes events away. */
       readonly debug?: { readonly status: DebuggerStatus; readonly events: readonly ClusterEvent[] };
     }
+  | { readonly type: 'journey'; readonly write: TypedWrite }
   | { readonly type: 'resize'; readonly size: Size }
   | { readonly type: 'flash'; readonly text: string; readonly severity: Severity }
   | { readonly type: 'narration'; readonly text: string | null }
@@ -95,6 +104,8 @@ export interface Task<T = unknown> {
   readonly isBackground?: boolean;
   /** Whether `run` (at once) or `done` may change more than the screen. Such a change waits while its key may be typed text. */
   readonly changes: 'nothing' | 'at-once' | 'when-done';
+  /** If set, the journey of the task's write is recorded under this name. */
+  readonly journeyLabel?: string | undefined;
   run(context: TaskContext): Promise<T>;
   done(state: State, result: T): State;
 }

@@ -399,6 +399,7 @@ class Session {
     this.#cancelTypingPause?.();
     this.#effects.cancel();
     this.#effects.stopPlaying();
+    this.#effects.journeys.stop();
     for (const cleanup of this.#cleanups.reverse()) cleanup();
     // Waits until Ink has written the control sequences that restore the terminal, because they must come before any other
     // output.

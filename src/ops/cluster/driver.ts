@@ -23,6 +23,7 @@ import type {
 import type { Deployment } from './deployment/platform.ts';
 import type { ClusterDebugger } from './trace/debugger.ts';
 import type { MessageTrace } from './trace/message-log.ts';
+import type { TraceTap } from './trace/trace-tap.ts';
 
 export type NodeProcessState = 'up' | 'down' | 'paused';
 
@@ -511,6 +512,8 @@ export interface ClusterDriver {
   readonly logRows?: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
   /** Starts to collect the Raft messages between the nodes. */
   readonly followMessages?: (onChange: () => void) => MessageFeed;
+  /** Passes all messages of one node to `tap`, in place of an earlier tap, while `followMessages` runs. Returns what stops it. */
+  readonly tapMessages?: (node: NodeId, tap: TraceTap) => () => void;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. */
   readonly usage?: (prefix: string, options?: UsageOptions) => Promise<KeyStorageUsageByPrefix>;
   /** For an engine whose watches do not report their progress. */

@@ -41,6 +41,7 @@ import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { limitToReadableKeys, readReadableUsage } from './readable-keys.ts';
+import type { TraceTap } from './trace/trace-tap.ts';
 import { trustDisks } from './trust-disks.ts';
 import { listVoters } from './voters.ts';
 import { ClusterWatch } from './watch/cluster-watch.ts';
@@ -109,6 +110,7 @@ export class NativeDriver implements ClusterDriver {
   /** Nodes of release 0.5.0 and older send only the text of a log row. */
   readonly #withoutLogCommands = new Set<NodeId>();
   #ownsNodes: boolean;
+  #traces: TraceWatch | null = null;
   #hasPolled = false;
   #closing: Promise<void> | null = null;
 
@@ -207,8 +209,12 @@ export class NativeDriver implements ClusterDriver {
 
   readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => this.#watch.onEvent(listener);
 
-  readonly followMessages = (onChange: () => void): MessageFeed =>
-    new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
+  readonly followMessages = (onChange: () => void): MessageFeed => {
+    this.#traces = new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
+    return this.#traces;
+  };
+
+  readonly tapMessages = (node: NodeId, tap: TraceTap): (() => void) => this.#traces?.tap(node, tap) ?? (() => {});
 
   readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> => {
     if (this.#withoutLogCommands.has(node)) return this.#client.logRows(node, from, limit, { retry: false });

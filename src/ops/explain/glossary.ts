@@ -1,8 +1,8 @@
 /** The terms of Raft, for `why TERM`. Sections refer to the extended paper by Ongaro and Ousterhout. */
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 
-/** Names with `|` between them, the usual one first; two sentences; the lesson or scenario that shows it. */
-type Term = readonly [names: string, text: string, demo: `${'lesson' | 'scenario'} ${string}`];
+/** Names with `|` between them, the usual one first; two sentences; the lesson or scenario that shows it; further advice. */
+type Term = readonly [names: string, text: string, demo: `${'lesson' | 'scenario'} ${string}`, advice?: string];
 
 export const GLOSSARY: readonly Term[] = [
   [
@@ -89,6 +89,7 @@ export const GLOSSARY: readonly Term[] = [
     'log replication|replication|log|log entry|entry|replicated log',
     'The leader appends each write to its log as an entry with an index and a term, and sends it to all followers. It answers the client once the entry is committed and applied (§5.3).',
     'scenario catch-up',
+    'To follow a real write, type put x 1 in the console, and then press J.',
   ],
   [
     'AppendEntries|consistency check|prev log index|prev log term|append',
@@ -237,9 +238,9 @@ export function explainTerm(question: string): readonly string[] | null {
   if (LISTS.includes(wanted)) return [`why explains these terms: ${GLOSSARY.map(nameOf).join(', ')}.`];
   const term = GLOSSARY.find(([names]) => names.split('|').some((name) => normalize(name) === wanted));
   if (term === undefined) return null;
-  const [, text, demo] = term;
+  const [, text, demo, advice] = term;
   const command = demo.replace(/^lesson/, 'learn');
-  return [text, `To see it: raftkv-tui ${command}`];
+  return [text, `To see it: raftkv-tui ${command}`, ...(advice === undefined ? [] : [advice])];
 }
 
 export function suggestTerm(question: string): string {

@@ -7,6 +7,7 @@ import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.
 import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
+import type { PreparedCommand } from '../commands/gate.ts';
 import { type Journal, labelOfLine, updateJournal } from '../commands/keys/change/journal.ts';
 import type { EditorOutcome, ValueEditor } from '../commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../commands/output.ts';
@@ -44,11 +45,19 @@ const PASTE_OFF = '\x1b[?2004l';
 const MAX_TYPED_AHEAD = 4_096;
 const MAX_PENDING_LINES = 256;
 
+/** One command that runs on a driver of its own, through which its calls are observed. */
+export interface ObservedCommand {
+  readonly driver: ClusterDriver;
+  onResult(command: PreparedCommand, result: CommandResult): void;
+}
+
 export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyReason'> {
   /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
   readonly spoken?: boolean;
   /** Answers a line that is not a command of the shell. Null leaves it to the shell. */
   readonly answerLine?: (line: string) => readonly string[] | null;
+  /** Called before each command. */
+  readonly observeCommand?: () => ObservedCommand;
 }
 
 export class ShellSession {
@@ -59,6 +68,7 @@ export class ShellSession {
   readonly #fixedContext: Pick<CommandContext, 'readOnlyReason' | 'clusterFlags'>;
   readonly #spoken: boolean;
   readonly #answerLine: InteractiveShellOptions['answerLine'];
+  readonly #observeCommand: InteractiveShellOptions['observeCommand'];
   readonly #ended = Promise.withResolvers<number>();
   #line: LineEditorState = EMPTY_LINE_EDITOR_STATE;
   #running: AbortController | null = null;
@@ -78,11 +88,12 @@ export class ShellSession {
     globals: GlobalCliOptions,
     driver: ClusterDriver,
     historyFile: string,
-    { spoken = false, answerLine, ...limits }: InteractiveShellOptions = {},
+    { spoken = false, answerLine, observeCommand, ...limits }: InteractiveShellOptions = {},
   ) {
     this.#fixedContext = { ...limits, clusterFlags: globals.clusterFlags };
     this.#spoken = spoken;
     this.#answerLine = answerLine;
+    this.#observeCommand = observeCommand;
     this.#io = io;
     this.#color = globals.color;
     this.#output = createOutputFormatSetting(globals);
@@ -235,8 +246,9 @@ export class ShellSession {
     const controller = new AbortController();
     this.#running = controller;
     try {
+      const observed = this.#observeCommand?.();
       const context = {
-        driver: this.#driver,
+        driver: observed?.driver ?? this.#driver,
         marked: [],
         cursor: null,
         signal: controller.signal,
@@ -266,6 +278,7 @@ export class ShellSession {
       if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
+      observed?.onResult(prepared.command, result);
       this.#journal = updateJournal(this.#journal, labelOfLine(text), result);
       this.#lastFailure = toLastFailure(text, result, Date.now()) ?? this.#lastFailure;
       this.#show(withFullWidthAdvice(result, text));

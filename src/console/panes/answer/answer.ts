@@ -6,9 +6,10 @@ import { dim, type Row, rowWidth, type Style, span, truncateRow } from '../../dr
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { ANSWER_INDENT, dropSeenAnswer, lastAnswer, shownAnswer, wrapAnswer } from '../../state/answer.ts';
+import { findJourneyKey } from '../../state/last-write.ts';
 import type { Message } from '../../state/messages.ts';
 import { type Dock, overlayOf, viewOf } from '../../state/pane.ts';
-import type { State } from '../../state/state.ts';
+import type { State, TranscriptEntry } from '../../state/state.ts';
 
 export const answerDock: Dock = { render, hints: () => [], onKey: () => null, update };
 
@@ -27,7 +28,21 @@ function update(state: State, message: Message, before: State): State {
 
 function render(state: State, glyphs: Glyphs): readonly Row[] {
   const entry = shownAnswer(state);
-  if (entry === undefined || viewOf(state).shows?.(state) === 'output' || state.overlay?.type === 'output') return [];
+  const isOnPage = state.overlay?.type === 'output' || state.overlay?.type === 'journey';
+  if (entry === undefined || viewOf(state).shows?.(state) === 'output' || isOnPage) return [];
+  const rows = drawAnswer(state, entry, glyphs);
+  const key = findJourneyKey(state, entry.id);
+  return key === null ? rows : withJourneyOffer(rows, key, state.size.columns);
+}
+
+/** The offer joins the last row that has room for it, so that the view seldom moves when it appears. */
+function withJourneyOffer(rows: readonly Row[], key: string, columns: number): readonly Row[] {
+  const offer: Row = [span(ANSWER_INDENT + key, 'key'), dim(' its journey')];
+  const host = rows.findLast((row) => rowWidth(row) + rowWidth(offer) < columns);
+  return host === undefined ? [...rows, offer] : rows.map((row) => (row === host ? [...row, ...offer] : row));
+}
+
+function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): readonly Row[] {
   const { columns } = state.size;
   const command: Row = [span(` ${glyphs.prompt} `, 'key'), span(sanitizeUntrustedText(entry.line, columns), 'bold')];
   if (entry.result === null) return [overlayOf(state)?.isModal ? command : [...command, dim('   running, Ctrl-C stops it')]];

@@ -162,6 +162,7 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
     return atStage(state, edit, 'confirm', 'Did you mean to edit this value? Enter saves it, and Esc does not.');
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
+    journeyLabel: `edit ${quoteWordIfNeeded(key)}`,
     changes: 'at-once',
     run: ({ driver }) => saveValue(driver.kv, key, base, valueOfEdit(edit)),
     done: (later, outcome) => onSaved(later, edit, outcome),

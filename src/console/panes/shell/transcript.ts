@@ -7,8 +7,9 @@ import {
   wrapTextByWord,
   wrapWithHangingIndent,
 } from '../../../base/text/cell-width.ts';
-import { dim, type Row, type Style, span } from '../../drawing/rows.ts';
+import { dim, type Row, rowWidth, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
+import { findJourneyKey } from '../../state/last-write.ts';
 import type { State, TranscriptEntry } from '../../state/state.ts';
 
 /** Maximum number of rows for command output that is a single value. In longer output, each line takes one row. */
@@ -20,8 +21,18 @@ export function transcriptHeight(height: number, below: number): number {
   return Math.max(0, height - FRAME_ROWS - Math.max(1, below));
 }
 
-export function renderTranscript({ transcript }: Pick<State, 'transcript'>, width: number, glyphs: Glyphs): readonly Row[] {
-  return transcript.flatMap((entry) => entryRows(entry, width, glyphs));
+export function renderTranscript(state: State, width: number, glyphs: Glyphs): readonly Row[] {
+  return state.transcript.flatMap((entry) =>
+    withJourneyOffer(entryRows(entry, width, glyphs), findJourneyKey(state, entry.id), width),
+  );
+}
+
+/** Letters are text in the shell, so the user must leave it first. */
+function withJourneyOffer(rows: readonly Row[], key: string | null, width: number): readonly Row[] {
+  if (key === null) return rows;
+  const offer: Row = [span('Esc', 'key'), dim(' and then '), span(key, 'key'), dim(' shows its journey')];
+  const joined = [...(rows.at(-1) ?? []), span('   '), ...offer];
+  return rowWidth(joined) <= width ? rows.with(-1, joined) : [...rows, offer];
 }
 
 function entryRows(entry: TranscriptEntry, width: number, glyphs: Glyphs): readonly Row[] {

@@ -3,24 +3,35 @@ import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { TraceRecord } from '../../../store/replica/trace.ts';
+import { TraceSample } from '../../../store/replica/trace-sample.ts';
 import type { ClusterDriver, MessageFeed } from '../driver.ts';
 import { MessageLog, type MessageTrace } from '../trace/message-log.ts';
+import { splitBatch, type TraceBatch, type TraceRefusal, type TraceTap } from '../trace/trace-tap.ts';
 
 const SUBSCRIBE_MS = 2_000;
 const RETRY_MS = 1_000;
-const REFUSALS: Readonly<Record<string, string>> = {
-  FORBIDDEN: 'it needs the admin token',
-  UNAUTHENTICATED: 'it needs the admin token',
-  METHOD_NOT_FOUND: 'it needs release 0.3.0 or later',
+const REFUSALS: Readonly<Record<string, TraceRefusal>> = {
+  FORBIDDEN: 'no-admin-token',
+  UNAUTHENTICATED: 'no-admin-token',
+  METHOD_NOT_FOUND: 'old-release',
+};
+const REFUSAL_TEXTS: Readonly<Record<TraceRefusal, string>> = {
+  'no-admin-token': 'it needs the admin token',
+  'old-release': 'it needs release 0.3.0 or later',
 };
 
 interface Subscription {
   /** Whether the last request was for a detailed trace; null without a connection. */
   isDetailed: boolean | null;
-  isPending: boolean;
+  pendingRequests: number;
   sentAt: number;
   /** Time of the newest record, by the node's clock. */
   newest: number;
+  readonly sample: TraceSample;
+  tap: TraceTap | null;
+  /** Whether details were last requested only for a tap. In the log, they would lack their other ends. */
+  isTapOnly: boolean;
+  refusal: TraceRefusal | null;
 }
 
 export class TraceWatch implements MessageFeed {
@@ -56,6 +67,21 @@ export class TraceWatch implements MessageFeed {
     this.#follow();
   }
 
+  /** Each tap subscribes again, since the node then leaves nothing out for a while. Returns a function that ends the tap. */
+  tap(id: NodeId, tap: TraceTap): () => void {
+    const node = this.#subscriptionOf(id);
+    if (node.refusal !== null) {
+      tap.onFailure(node.refusal);
+      return () => {};
+    }
+    node.tap = tap;
+    void this.#subscribe(id, node);
+    return () => {
+      if (node.tap === tap) node.tap = null;
+      this.#follow();
+    };
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#unsubscribe();
@@ -63,38 +89,77 @@ export class TraceWatch implements MessageFeed {
 
   #follow(): void {
     for (const { id, state } of this.#stopped ? [] : this.#cluster.status().nodes) {
-      const node = this.#nodes.get(id) ?? { isDetailed: null, isPending: false, sentAt: -RETRY_MS, newest: 0 };
-      this.#nodes.set(id, node);
-      const isDue = node.isDetailed === null ? performance.now() - node.sentAt >= RETRY_MS : node.isDetailed !== this.#isDetailed;
-      if (state === 'up' && isDue && !node.isPending) void this.#subscribe(id, node);
+      const node = this.#subscriptionOf(id);
+      const isDue =
+        node.isDetailed === null ? performance.now() - node.sentAt >= RETRY_MS : node.isDetailed !== this.#wantsDetails(node);
+      if (state === 'up' && isDue && node.pendingRequests === 0) void this.#subscribe(id, node);
     }
   }
 
+  #wantsDetails({ tap }: Subscription): boolean {
+    return this.#isDetailed || tap !== null;
+  }
+
+  #subscriptionOf(id: NodeId): Subscription {
+    const node = this.#nodes.get(id) ?? {
+      isDetailed: null,
+      pendingRequests: 0,
+      sentAt: -RETRY_MS,
+      newest: 0,
+      sample: new TraceSample(),
+      tap: null,
+      isTapOnly: false,
+      refusal: null,
+    };
+    this.#nodes.set(id, node);
+    return node;
+  }
+
   async #subscribe(id: NodeId, node: Subscription): Promise<void> {
-    const isDetailed = this.#isDetailed;
-    Object.assign(node, { isDetailed, isPending: true, sentAt: performance.now() });
-    const onRecords = (records: readonly TraceRecord[], omitted: number): void => {
-      if (this.#stopped) return;
-      for (const record of records) this.#log.add(record);
-      node.newest = Math.max(node.newest, records.at(-1)?.time ?? 0);
-      this.#log.omit(omitted);
-      this.#onChange();
+    const isDetailed = this.#wantsDetails(node);
+    node.isDetailed = isDetailed;
+    node.pendingRequests += 1;
+    node.sentAt = performance.now();
+    if (isDetailed) node.isTapOnly = !this.#isDetailed;
+    const onRecords = (records: readonly TraceRecord[], omitted: number, isComplete?: boolean): void => {
+      const { sampled, tapped } = splitBatch({ records, omitted, isComplete }, node.sample);
+      this.#addToLog(node, sampled);
+      node.tap?.onRecords(tapped);
     };
     const onEnd = (): void => {
       node.isDetailed = null;
+      node.tap?.onFailure('disconnected');
     };
     const wanted = { isDetailed, after: node.newest };
     try {
-      const buffered = await this.#admin.trace(id, wanted, { onRecords, onEnd }, { deadlineMs: SUBSCRIBE_MS, retry: false });
-      this.#log.setProblem(id, null);
-      onRecords(buffered, 0);
+      const records = await this.#admin.trace(id, wanted, { onRecords, onEnd }, { deadlineMs: SUBSCRIBE_MS, retry: false });
+      this.#setRefusal(id, node, null);
+      this.#addToLog(node, { records, omitted: 0 });
     } catch (error) {
       const refusal = error instanceof RpcError ? REFUSALS[error.kind] : undefined;
       if (refusal === undefined) onEnd();
-      else this.#log.setProblem(id, refusal);
-      onRecords([], 0);
+      else this.#setRefusal(id, node, refusal);
     }
-    node.isPending = false;
+    node.pendingRequests -= 1;
     if (node.isDetailed !== null) this.#follow();
+  }
+
+  #setRefusal(id: NodeId, node: Subscription, refusal: TraceRefusal | null): void {
+    if (refusal === node.refusal || this.#stopped) return;
+    node.refusal = refusal;
+    this.#log.setProblem(id, refusal && REFUSAL_TEXTS[refusal]);
+    this.#onChange();
+    if (refusal !== null) node.tap?.onFailure(refusal);
+  }
+
+  #addToLog(node: Subscription, batch: TraceBatch): void {
+    const logsAll = this.#isDetailed || !node.isTapOnly;
+    const records = logsAll ? batch.records : batch.records.filter(({ isElection }) => isElection);
+    const omitted = logsAll ? batch.omitted : 0;
+    if (this.#stopped || records.length + omitted === 0) return;
+    for (const record of records) this.#log.add(record);
+    node.newest = Math.max(node.newest, records.at(-1)?.time ?? 0);
+    this.#log.omit(omitted);
+    this.#onChange();
   }
 }
