@@ -18,6 +18,7 @@ import {
   revertsOf,
   startRun,
 } from './change/executor.ts';
+import { adviseOverwrite } from './change/overwrite-advice.ts';
 import { countKeys } from './change/plan.ts';
 import { planKeyRevert, planLastRevert, planRevertTo, type Revert } from './change/revert-plan.ts';
 import type { KeySelection } from './change/selection.ts';
@@ -186,14 +187,17 @@ async function runRevert(context: CommandContext, args: Args, revert: CheckedRev
   const outcome = await execute(context, plan, options);
   const entry = 'entry' in revert ? revert.entry : undefined;
   const isAsBefore = outcome.stop === null && countDone(outcome) === 0 && outcome.kept.length === 0 && !plan.hasLostKeys;
+  const overwrite = await adviseOverwrite(context, revert, outcome, options);
   const lines = [
     `${describeProgress(outcome)}${isAsBefore ? ` ${explainNoRevert(plan, entry)}` : ''}`,
     ...describeRevertDeletions(outcome),
     ...describeRemarks(outcome),
     ...revert.warnings,
     ...(await adviseNext(context, args, revert, outcome)),
+    ...(overwrite === null ? [] : [overwrite.text]),
   ];
-  return { ...resultOf(outcome, lines, warned), ...journalUpdateOf(outcome, entry) };
+  const advised = overwrite?.line === undefined ? {} : { overwrite: overwrite.line };
+  return { ...resultOf(outcome, lines, { ...warned, ...advised }), ...journalUpdateOf(outcome, entry) };
 }
 
 async function adviseNext(context: CommandContext, args: Args, revert: Revert, outcome: Outcome): Promise<readonly string[]> {

@@ -111,3 +111,26 @@ it('names the keys that it has deleted', async () => {
   expect((await type('revert a/2')).text).toContain('1 key is deleted, because it did not exist then: a/2');
   expect((await type('revert a/2')).text).toBe('Reverted "a/2".');
 });
+
+it.each(['revert --prefix a/ --to 2 --until 3', 'revert'])('names the line for the keys that %s leaves alone', async (line) => {
+  const { kv, type, stored } = await openShell();
+  await type("txn 'put a/1 new' 'put a/2 new' 'put a/3 new'");
+  await kv.put('a/1', 'later');
+  await kv.delete('a/2');
+  await kv.put('a/other', 'theirs');
+  const overwrite = 'revert a/1 a/2 --to 2 --until 7';
+  const text = expect.stringContaining(`overwrites those later writes: ${overwrite}`);
+  expect(await type(line)).toMatchObject({ exit: 3, text, json: { overwrite } });
+  expect((await type(overwrite)).exit).toBe(0);
+  expect(await stored()).toBe('a/1=one a/2=two a/other=theirs');
+});
+
+it.each([
+  ['too many', Array.from({ length: 51 }, (_, i) => `b/${i}`)],
+  ['not valid as arguments', ['b/\0']],
+])('advises only a dry run if the keys that it leaves alone are %s', async (_, keys) => {
+  const { kv, type } = await openShell();
+  for (const key of [...keys, ...keys]) await kv.put(key, 'v');
+  const { json } = await type(`revert --prefix b/ --to 2 --until ${2 + keys.length}`, { surface: 'argv' });
+  expect(json).toMatchObject({ overwrite: `raftkv-tui revert --prefix b/ --to 2 --until ${2 + 2 * keys.length} --dry-run` });
+});

@@ -2,7 +2,7 @@
 
 import type { TypedFlags } from '../../../../base/text/advised-line.ts';
 import type { CallOptions } from '../../../../client/kv-client.ts';
-import { formatCommand } from '../../advised-command.ts';
+import { type AdviceTarget, formatCommand } from '../../advised-command.ts';
 import type { CommandContext, CommandReview } from '../../command.ts';
 import { inquiryOptions } from './batch.ts';
 import { lastRevisionOf, type Outcome } from './executor.ts';
@@ -14,7 +14,7 @@ import { NOT_IN_HISTORY } from './wording.ts';
 /** For a plan that stopped: an error, a condition that did not hold, and an unknown outcome. */
 export const EXIT_CODES = { failed: 1, conflict: 3, unknown: 4 } as const;
 
-export function formatRevert(context: CommandContext, scope: readonly KeySelection[], flags: TypedFlags): string {
+export function formatRevert(context: AdviceTarget, scope: readonly KeySelection[], flags: TypedFlags): string {
   const namesOf = (isPrefix: boolean): string[] => scope.filter((each) => each.isPrefix === isPrefix).map(({ name }) => name);
   if (namesOf(true).includes('')) return formatCommand(context, 'revert', [], { all: true, ...flags });
   return formatCommand(context, 'revert', namesOf(false), { prefix: namesOf(true), ...flags });
@@ -29,6 +29,11 @@ export function commonPrefixOf([first = '', ...others]: readonly string[]): stri
   return prefix;
 }
 
+/** An argument of a process cannot hold a zero byte, and ours must be UTF-8. This matches from the first such byte on. */
+export const UNTYPABLE = /[\0\p{Cs}].*/su;
+
+export const typablePrefixOf = (names: readonly string[]): string => commonPrefixOf(names).replace(UNTYPABLE, '');
+
 /** Warns if the changes could not be taken back, and offers to export `scope` first. Empty if they could. */
 export async function warnOfLoss(
   context: CommandContext,
@@ -37,8 +42,7 @@ export async function warnOfLoss(
 ): Promise<CommandReview['details']> {
   const problem = await findRevertProblem(context.driver, changes);
   if (problem === null) return [];
-  // An argument of a process cannot hold a zero byte, and ours must be UTF-8. A shorter prefix covers the same keys.
-  const prefix = commonPrefixOf(scope.map(({ name }) => name)).replace(/[\0\p{Cs}].*/su, '');
+  const prefix = typablePrefixOf(scope.map(({ name }) => name));
   return [problem, `To keep a copy, first run: ${formatCommand(context, 'export', ['keys.ndjson'], { prefix: prefix || null })}`];
 }
 
