@@ -12,6 +12,7 @@ const ENTRIES = {
   'cli/main': 'cli/main.js',
   'lab/commands/seed-thread': 'lab/commands/seed-thread.js',
   'ops/cluster/watch/check-thread': 'ops/cluster/watch/check-thread.js',
+  'ops/transfer/formats/yaml-thread': 'ops/transfer/formats/yaml-thread.js',
   'cli/testing/home-guard': 'cli/testing/home-guard.js',
 };
 

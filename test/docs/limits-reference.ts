@@ -32,6 +32,7 @@ import { MAX_HISTORY_LINES } from '../../src/ops/shell/line-history.ts';
 import { MAX_COMMAND_REPEATS } from '../../src/ops/shell/repeat.ts';
 import { MAX_COMMAND_BYTES } from '../../src/ops/terminal/standard-input.ts';
 import { MAX_RECORD_LENGTH } from '../../src/ops/transfer/formats/items.ts';
+import { NESTED_LIMITS } from '../../src/ops/transfer/formats/nested.ts';
 import { MAX_CELL_LENGTH } from '../../src/ops/transfer/formats/spreadsheet.ts';
 import { MAX_CELLS } from '../../src/ops/transfer/formats/table.ts';
 import { RECORD_OVERHEAD_BYTES } from '../../src/ops/transfer/prune-records.ts';
@@ -200,6 +201,7 @@ The limits on keys, writes and leases apply here too. These differ:
 | what a shell remembers | ${count(MAX_HISTORY_LINES)} lines, and ${MAX_ENTRIES} changes for \`revert\` |
 | [plan](key-changes.md#plans) of a change | ${size(MAX_PLAN_BYTES)}, with ${size(KEY_OVERHEAD_BYTES)} extra for each key |
 | records of [\`import --prune\`](import-export.md#pruning) | ${size(MAX_PLAN_BYTES)}, with ${size(RECORD_OVERHEAD_BYTES)} extra for each record |
+| [YAML](import-export.md#yaml), and JSON with \`--flatten\` | ${size(NESTED_LIMITS.fileBytes)}, ${count(NESTED_LIMITS.tokens)} tokens (an indented \`name: value\` has six) and ${NESTED_LIMITS.depth} levels. With aliases and paths expanded, ${count(NESTED_LIMITS.values)} values and ${count(NESTED_LIMITS.characters)} characters. Parsing YAML may take ${NESTED_LIMITS.parserHeapMb} MiB. |
 | imported record | ${count(MAX_RECORD_LENGTH)} characters and ${count(MAX_CELLS)} cells |
 | cell of a spreadsheet | ${count(MAX_CELL_LENGTH)} characters |
 | \`usage\` | ${MAX_PREFIXES} prefixes |

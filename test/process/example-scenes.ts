@@ -142,6 +142,7 @@ const ONE_NODE: Scene = {
       lines: /^import /,
       before: String.raw`
         echo 'PORT=8080' >.env
+        echo 'db: {host: a}' >app.yaml
         printf 'Report\nkey,value\na,1\n' >report.csv
         printf 'a\t1\n' >data.tsv
         printf 'id,name\n42,Ann\n' >people.csv

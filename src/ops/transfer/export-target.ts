@@ -23,6 +23,8 @@ export interface ExportTarget {
 
 const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 const READER_POLL_MS = 50;
+/** After an interruption, the reader of a pipe has this long to take the line that marks the export as incomplete. */
+const LAST_WRITE_MS = 1_000;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
@@ -113,7 +115,7 @@ async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
 
 function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
   // On abort, the export's pipe is destroyed: a stalled reader would delay the end of this process.
-  signal.addEventListener('abort', () => pipe.destroy(), { once: true });
+  signal.addEventListener('abort', () => setTimeout(() => pipe.destroy(), LAST_WRITE_MS).unref(), { once: true });
   // Error events of the export's pipe are ignored: each write reports its own error.
   pipe.on('error', () => {});
   const settled = (send: (done: (error?: Error | null) => void) => void): Promise<void> =>

@@ -25,8 +25,11 @@ import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
 import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarget } from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
+import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
 import { describeMisleadingName, keepReplacedFile } from './misleading-name.ts';
 import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
+
+const SECRETS_NOTICE = 'It may hold secrets, and Git may not ignore it under that name.';
 
 export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
   const { io, globals, args, flags } = invocation;
@@ -43,21 +46,23 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
     const warning = describeMisleadingName(invocation, path);
-    const { keys, leased, firstLeased, oversized, revision, kept } = await copy(invocation, {
+    const { keys, leased, firstLeased, skipped, oversized, revision, kept } = await copy(invocation, {
       kv: driver.kv,
       format,
       target,
       signal: interrupt.signal,
       keepsOldFile: warning !== null,
+      skipsLeased: flags.skipLeased,
     });
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
-    if (kept !== null) io.err.write(`warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n`);
+    if (kept !== null)
+      io.err.write(`warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n  ${SECRETS_NOTICE}\n`);
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
     const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
-    const notes = [...notesOf(leased, firstLeased, oversized), ...(limited === null ? [] : [limited])];
+    const notes = [...notesOf(leased, firstLeased, skipped, oversized), ...(limited === null ? [] : [limited])];
     const json = {
       exported: keys,
       file: path,
@@ -66,6 +71,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       seconds: elapsedMs / 1_000,
       rate,
       ...(leased === 0 ? {} : { leased }),
+      ...(flags.skipLeased && { skipped }),
       ...(oversized === 0 ? {} : { oversized }),
       ...(limited === null ? {} : { limited }),
       ...(kept === null ? {} : { kept }),
@@ -106,7 +112,7 @@ async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: Abor
   }
   const target = await openExportFile(path);
   try {
-    await writePages({ format, target }, pages, true, null);
+    await writePages({ format, target, skipsLeased: false }, pages, true, null);
     signal.throwIfAborted();
     await target.finish();
   } catch (error) {
@@ -115,10 +121,11 @@ async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: Abor
   }
 }
 
-function notesOf(leased: number, firstLeased: string | null, oversized: number): readonly string[] {
-  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')})`;
+function notesOf(leased: number, firstLeased: string | null, skipped: number, oversized: number): readonly string[] {
+  const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
+  const skips = `left out ${formatCountWithNoun(skipped, 'key')} with a lease`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
-  return [...(leased === 0 ? [] : [leases]), ...(oversized === 0 ? [] : [sizes])];
+  return [...(leased === 0 ? [] : [leases]), ...(skipped === 0 ? [] : [skips]), ...(oversized === 0 ? [] : [sizes])];
 }
 
 function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
@@ -139,12 +146,15 @@ interface ExportJob {
   readonly target: ExportTarget;
   readonly signal: AbortSignal;
   readonly keepsOldFile: boolean;
+  readonly skipsLeased: boolean;
 }
 
 interface ExportTotals {
   readonly keys: number;
   readonly leased: number;
   readonly firstLeased: string | null;
+  /** Number of keys that --skip-leased has left out. */
+  readonly skipped: number;
   /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
   readonly oversized: number;
   /** The store revision of all exported keys; null with --any-revision, where each page is read at its own revision. */
@@ -167,6 +177,7 @@ async function copy(
     await target.finish();
     return { ...exported, kept };
   } catch (error) {
+    await markAsFailed(work);
     await target.discard();
     const lost = target.restart === null ? describeLostRevision(error) : null;
     if (lost !== null) throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
@@ -177,41 +188,53 @@ async function copy(
   }
 }
 
+/** A file is discarded instead, and a JSON document shows the failure by its missing end. */
+async function markAsFailed({ format, target }: ExportJob): Promise<void> {
+  if (target.restart !== null || format === 'json') return;
+  // The stream itself may be what has failed.
+  await target.write(`${FAILED_EXPORT_LINE}\n`).catch(() => {});
+}
+
 async function writePages(
-  { format, target }: Pick<ExportJob, 'format' | 'target'>,
+  { format, target, skipsLeased }: Pick<ExportJob, 'format' | 'target' | 'skipsLeased'>,
   pages: Pages,
   isPinned: boolean,
   progress: ProgressBar | null,
 ): Promise<ExportTotals> {
-  const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages));
+  const isWanted = ({ lease }: KeyValue): boolean => !skipsLeased || lease === undefined;
+  const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages, isWanted));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;
   let leased = 0;
   let firstLeased: string | null = null;
+  let skipped = 0;
   let oversized = 0;
   let total: number | null = null;
   let revision: number | null = null;
   for await (const page of pages()) {
     revision ??= page.revision;
     total ??= page.count;
-    const rows = page.kvs
+    const kvs = page.kvs.filter(isWanted);
+    skipped += page.kvs.length - kvs.length;
+    if (kvs.length === 0) continue;
+    const rows = kvs
       .map((each, i) => (keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each)))
       .join('');
     const text = keys === 0 ? shape.head + rows : rows;
-    if (text !== '') await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
-    keys += page.kvs.length;
-    for (const { lease } of page.kvs) if (lease !== undefined) leased += 1;
-    firstLeased ??= page.kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
-    oversized += page.kvs.filter(
+    await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
+    keys += kvs.length;
+    for (const { lease } of kvs) if (lease !== undefined) leased += 1;
+    firstLeased ??= kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
+    oversized += kvs.filter(
       ({ value }) => 3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
     ).length;
-    progress?.update({ done: keys, total, count: keys, noun: 'keys' });
+    progress?.update({ done: keys + skipped, total, count: keys, noun: 'keys' });
   }
-  await target.write(shape.tail);
-  return { keys, leased, firstLeased, oversized, revision: isPinned ? revision : null };
+  await target.write(keys === 0 ? shape.head + shape.tail : shape.tail);
+  return { keys, leased, firstLeased, skipped, oversized, revision: isPinned ? revision : null };
 }
 
-async function hasSpecialKey(format: ExportFormat, pages: Pages): Promise<boolean> {
-  for await (const { kvs } of pages()) if (kvs.some((kv) => needsEscaping(format, kv))) return true;
+async function hasSpecialKey(format: ExportFormat, pages: Pages, isWanted: (kv: KeyValue) => boolean): Promise<boolean> {
+  for await (const { kvs } of pages()) if (kvs.some((kv) => isWanted(kv) && needsEscaping(format, kv))) return true;
   return false;
 }

@@ -1,22 +1,36 @@
 /** Chooses the decoder and the parser for an import file, from its beginning and the flags. */
 
+import { basename } from 'node:path';
 import { detectEncoding, type TextEncoding } from '../../base/text/edited-text.ts';
-import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { findKeyProblem } from '../../store/kv/key-order.ts';
 import type { Dialect } from '../cluster/driver.ts';
 import type { ProgramFlags } from '../commands/program-commands.ts';
 import { identifyBinary, isBackup } from './formats/binary.ts';
-import { DecodeError, decode, findInvalidUtf8 } from './formats/decode.ts';
+import { decode, findInvalidUtf8 } from './formats/decode.ts';
 import { detectFormat } from './formats/detect.ts';
 import { isSequence } from './formats/detect-json.ts';
 import { envParser } from './formats/env.ts';
+import { flattenJson } from './formats/flat-json.ts';
 import { findWarning, hasNames, mayHaveHeader, type TableOptions } from './formats/header.ts';
-import { fatal, type ImportFormat, type ImportWarning, type Item, problem, type Sample } from './formats/items.ts';
+import {
+  type Advice,
+  fatal,
+  type ImportFormat,
+  type ImportWarning,
+  type Item,
+  problem,
+  type Sample,
+  UnreadableError,
+} from './formats/items.ts';
 import { parseRecord, readJson } from './formats/json.ts';
 import { type LineParser, readLines } from './formats/lines.ts';
+import { readNested } from './formats/nested.ts';
 import { propertiesParser } from './formats/properties.ts';
 import { sampleTsv, tsvParser } from './formats/tsv.ts';
+import { readYaml } from './formats/yaml-worker.ts';
+import { GzipError } from './gzip.ts';
+import { formatAdvice, unpackedName } from './import-advice.ts';
 import type { ImportByteSource } from './import-source.ts';
 
 type Batches = AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>;
@@ -27,6 +41,7 @@ export interface ReadOptions extends TableOptions {
   readonly encoding: string | null;
   readonly separator: string | null;
   readonly raw: boolean;
+  readonly flatten: boolean;
   readonly prefix: string;
   /** The flags of the command, which advice repeats. */
   readonly flagWords?: readonly string[];
@@ -44,7 +59,7 @@ export interface ImportReader {
 }
 
 export function readOptions(flags: ProgramFlags['import']): ReadOptions {
-  const { format, raw, skipBad, headerRows } = flags;
+  const { format, raw, flatten, skipBad, headerRows } = flags;
   const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
   if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
     throw new UsageError(`--separator cannot be "${separator}"`, { next: 'write one character, or tab' });
@@ -54,7 +69,8 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
     throw new UsageError('--key-column and --value-column need a header', { next: 'remove --header-rows 0' });
   }
   const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
-  return { format, encoding, separator, raw, prefix: flags.fullKeys ? '' : (flags.prefix ?? ''), columns, headerRows, skipBad };
+  const prefix = flags.fullKeys ? '' : (flags.prefix ?? '');
+  return { format, encoding, separator, raw, flatten, prefix, columns, headerRows, skipBad };
 }
 
 function encodingName(label: string): string {
@@ -71,14 +87,15 @@ function encodingName(label: string): string {
 export async function openReader(path: string, source: ImportByteSource, options: ReadOptions): Promise<ImportReader> {
   const { head, isComplete } = source;
   const name = path === '-' ? 'standard input' : path;
-  const advise = (command: string): string => fillAdvice(command, source.file === null ? null : path, options.flagWords ?? []);
+  const advise = (advice: Advice): string => formatAdvice(advice, source, options.flagWords ?? []);
   const { markBytes, encoding: detected } = detectEncoding(head);
   const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
   const given = options.format ?? (isBackup(head) ? 'backup' : null);
   const binary = given === 'backup' ? null : identifyBinary(head, encoding);
   if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isComplete };
-  const format = given ?? detectFormat(name, sample, advise);
+  const baseName = source.isGzipped ? unpackedName(path) : basename(path);
+  const format = given ?? detectFormat({ name, baseName }, sample, advise);
   refuseUnusedOptions(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
   const guessesUtf8 = format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
@@ -88,6 +105,7 @@ export async function openReader(path: string, source: ImportByteSource, options
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
   // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
   if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) extra.push('header');
+  if (options.flatten) extra.push('flatten');
   return {
     format,
     encoding,
@@ -98,16 +116,10 @@ export async function openReader(path: string, source: ImportByteSource, options
   };
 }
 
-/** Without its flags, a repeated import would write where a dry run, a prefix or another cluster was meant. */
-function fillAdvice(command: string, path: string | null, flagWords: readonly string[]): string {
-  const flags = flagWords.filter((word) => !word.startsWith('--encoding=')).map((word) => ` ${word}`);
-  const file = path === null ? 'FILE' : quoteForUserShell(path);
-  return command.replace(/FILE| FLAGS/g, (found) => (found === 'FILE' ? file : flags.join('')));
-}
-
-function refuseUnusedOptions(format: ImportFormat, { raw, columns, separator, headerRows }: ReadOptions): void {
+function refuseUnusedOptions(format: ImportFormat, { raw, flatten, columns, separator, headerRows }: ReadOptions): void {
   const rules: readonly (readonly [boolean, readonly ImportFormat[], string])[] = [
     [raw, ['tsv', 'env'], '--raw is for TSV and .env'],
+    [flatten, ['yaml', 'json'], '--flatten is for YAML and JSON'],
     [hasNames(columns), ['csv', 'tsv'], '--key-column and --value-column are for CSV and TSV'],
     [headerRows !== null, ['csv', 'tsv'], '--header-rows is for CSV and TSV'],
     [separator !== null, ['csv'], '--separator is for CSV'],
@@ -155,7 +167,10 @@ async function openParser(
       if (typeof table === 'string') return { batches: [[stopAt({ line: 1, message: table })]] };
       return { batches: readCsv(text, table, options), warning: findWarning(table, options) };
     }
+    case 'yaml':
+      return { batches: readNested(withLineFeeds(text), (whole) => readYaml(whole, options.flatten)) };
     default:
+      if (options.flatten) return { batches: readNested(text, flattenJson) };
       return { batches: readJson(text, format, format !== 'json' && isSequence(sample)) };
   }
 }
@@ -174,16 +189,19 @@ async function* withLineFeeds(pieces: AsyncIterable<string>): AsyncGenerator<str
   }
 }
 
-/** Adds the prefix, admits records beyond this store's limits if the target takes them, and turns a DecodeError into the last item. */
+/** Adds the prefix, admits records beyond this store's limits if the target takes them, and ends an unreadable file with a problem. */
 async function* finish(batches: Batches, prefix: string, hasByteKeys: boolean): AsyncGenerator<readonly Item[]> {
+  let lastLine = 0;
   try {
     for await (const read of batches) {
+      lastLine = read.at(-1)?.line ?? lastLine;
       const batch = hasByteKeys ? read.map(admitBeyondLimits) : read;
       yield prefix === '' ? batch : batch.map((item) => withPrefix(item, prefix, hasByteKeys));
     }
   } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    yield [stopAt(error)];
+    if (error instanceof UnreadableError) yield [stopAt(error)];
+    else if (error instanceof GzipError) yield [stopAt({ line: lastLine + 1, message: error.message })];
+    else throw error;
   }
 }
 

@@ -6,10 +6,13 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { pause } from '../../base/wait.ts';
 import { MAX_RECORD_LENGTH } from './formats/items.ts';
+import { GzipError, unpackIfGzipped } from './gzip.ts';
 
 export interface ImportByteSource {
   /** Identifies the import file so that an interrupted import can be resumed; null for pipes, devices and standard input. */
   readonly file: { readonly path: string; readonly stats: Stats } | null;
+  /** If so, `bytes` and `head` are the unpacked bytes. */
+  readonly isGzipped: boolean;
   /** Reads the source once, from an offset within `head`. */
   bytes(from: number): AsyncIterable<Uint8Array>;
   /** The first bytes: enough for the longest record, or fewer from a slow pipe. `isComplete` if no more follow. */
@@ -49,22 +52,26 @@ export async function openImportSource(
   // An interrupt by the user ends the import's wait for a process that writes to the pipe.
   signal.addEventListener('abort', stop, { once: true });
   const file = stats?.isFile() === true ? { path, stats } : null;
-  const chunks = untilDestroyed(stream, signal);
-  const { head, pending } = await readHead(chunks, file === null).catch((error: unknown) => {
-    throw unreadable(path, error);
-  });
+  const refuse = (error: unknown): never => {
+    stop();
+    throw error instanceof GzipError ? new Error(`${error.message}, so nothing was written`) : unreadable(path, error);
+  };
+  const unpacked = await unpackIfGzipped(untilDestroyed(stream, signal)).catch(refuse);
+  // To gzip, an interrupted stream looks like a file that is cut off.
+  const chunks = untilDestroyed(unpacked.chunks, signal);
+  const { head, pending } = await readHead(chunks, file === null).catch(refuse);
   async function* bytes(from: number): AsyncGenerator<Uint8Array> {
     for (let at = from; at < head.length; at += PIECE_BYTES) yield head.subarray(at, at + PIECE_BYTES);
-    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next()) yield toBytes(next.value);
+    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next()) yield next.value;
   }
-  return { file, bytes, head, isComplete: pending === null, close: stop };
+  return { file, isGzipped: unpacked.isGzipped, bytes, head, isComplete: pending === null, close: stop };
 }
 
 /** `pending` is the read after the head; null if the source has ended. */
 async function readHead(
-  chunks: AsyncIterator<unknown>,
+  chunks: AsyncIterator<Buffer>,
   isPipe: boolean,
-): Promise<{ readonly head: Buffer; readonly pending: Promise<IteratorResult<unknown>> | null }> {
+): Promise<{ readonly head: Buffer; readonly pending: Promise<IteratorResult<Buffer>> | null }> {
   const pieces: Buffer[] = [];
   const done = new AbortController();
   let timeout: Promise<null> | null = null;
@@ -75,7 +82,7 @@ async function readHead(
       pending.catch(() => {});
       const next = length > MAX_RECORD_LENGTH ? null : await Promise.race([timeout ?? pending, pending]);
       if (next === null || next.done === true) return { head: Buffer.concat(pieces), pending: next === null ? pending : null };
-      const piece = toBytes(next.value);
+      const piece = next.value;
       pieces.push(piece);
       length += piece.length;
       if (isPipe && timeout === null && piece.includes('\n') && (length > PIECE_BYTES || hasRecordLine(Buffer.concat(pieces)))) {
@@ -99,6 +106,7 @@ function hasRecordLine(head: Buffer): boolean {
 }
 
 function toBytes(chunk: unknown): Buffer {
+  if (Buffer.isBuffer(chunk)) return chunk;
   return Buffer.from(chunk instanceof Uint8Array ? chunk : String(chunk));
 }
 
@@ -113,9 +121,9 @@ function openPipe(path: string): Socket {
 }
 
 /** Yields the chunks of an import stream until it ends or the user interrupts. An interruption is not an error. */
-async function* untilDestroyed(stream: Readable, signal: AbortSignal): AsyncGenerator<unknown> {
+async function* untilDestroyed(stream: AsyncIterable<unknown>, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
-    yield* stream;
+    for await (const chunk of stream) yield toBytes(chunk);
   } catch (error) {
     if (!signal.aborted) throw error;
   }

@@ -97,7 +97,7 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
     progress.end();
     if (!globals.quiet) io.err.write(`${STALL_NOTICE}\n`);
   });
-  const size = reader.encoding === 'utf-8' ? (source.file?.stats.size ?? null) : null;
+  const size = reader.encoding === 'utf-8' && !source.isGzipped ? (source.file?.stats.size ?? null) : null;
   let savedAt = performance.now();
   const save = (): void => {
     savedAt = performance.now();

@@ -17,9 +17,8 @@ import { requireTransactionalStore } from '../commands/keys/transactional-store.
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
-import { repeatLine } from '../terminal/repeat-line.ts';
-import { excerpt } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
+import { effectOf, findRefusal, refuseNeighbours, warnOfMismatch, warnOfOtherWriters } from './prune-checks.ts';
 import { readPruneRecords } from './prune-records.ts';
 
 /** Deletions are listed without a limit. */
@@ -40,7 +39,9 @@ interface Report {
   readonly failure: { readonly exit: number; readonly text: string } | null;
 }
 
-export function checkPruneFlags({ prune, fullKeys, prefix }: Invocation['flags']): void {
+export function checkPruneFlags({ prune, fullKeys, prefix, maxDeletes }: Invocation['flags']): void {
+  if (maxDeletes !== null && !prune)
+    throw new UsageError('--max-deletes needs --prune', { next: 'an import without --prune deletes nothing' });
   if (fullKeys && !prune)
     throw new UsageError('--full-keys needs --prune', { next: 'to import keys as they are, leave out --prefix' });
   // A script with an empty variable would delete every other key of the store.
@@ -73,19 +74,19 @@ export async function prune(
       next: 'use a longer prefix, or another token',
     });
   const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
-  const plan = await noticeIfSlow(invocation, planPrune(requireTransactionalStore(context), prefix, records, options));
+  const readPlan = (): Promise<PrunePlan> =>
+    noticeIfSlow(invocation, planPrune(requireTransactionalStore(context), prefix, records, options));
+  const plan = await readPlan();
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
-  const refusal =
-    loss.length === 0 || globals.yes
-      ? null
-      : new UsageError('the history cannot hold this change, so it needs --yes', {
-          details: loss,
-          next: `to make it anyway: ${repeatLine('import', invocation, { 'dry-run': null, yes: true })}`,
-        });
+  const mismatches = warnOfMismatch(invocation, plan, records);
+  printWarnings(invocation, mismatches);
+  const refusal = findRefusal(invocation, plan, loss);
   if (refusal !== null && !flags.dryRun) throw refusal;
   const report = flags.dryRun ? preview(plan, loss, refusal) : await apply(invocation, context, plan, options);
   const { run } = report;
+  const otherWrites = await warnOfOtherWriters(run, readPlan);
+  const warnings = [...mismatches, ...otherWrites];
   const keys = { new: [], changed: [], deleted: [], ...Object.groupBy(report.changes, effectOf) };
   const counts = { new: keys.new.length, changed: keys.changed.length, deleted: keys.deleted.length, unchanged: plan.unchanged };
   const figures = Object.entries(counts).map(([name, count]) => `${formatWithCommas(count)} ${name}`);
@@ -115,9 +116,15 @@ export async function prune(
     transactions: run.applied.length + run.pending.length,
     ...tally.json(),
     ...report.json,
+    ...(warnings.length > 0 && { warnings }),
   });
+  printWarnings(invocation, otherWrites);
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
+}
+
+function printWarnings({ io }: Invocation, warnings: readonly string[]): void {
+  for (const warning of warnings) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
 }
 
 function noticeIfSlow<T>({ io, globals }: Invocation, step: Promise<T>, progress?: ProgressBar): Promise<T> {
@@ -126,11 +133,6 @@ function noticeIfSlow<T>({ io, globals }: Invocation, step: Promise<T>, progress
     if (!globals.quiet) io.err.write('The import is waiting for the cluster, and keeps trying until its --deadline.\n');
   }, SLOW_MS);
   return step.finally(() => clearTimeout(timer));
-}
-
-function effectOf({ overwrites }: PlannedChange): 'new' | 'changed' | 'deleted' {
-  if (overwrites === undefined) return 'deleted';
-  return overwrites ? 'changed' : 'new';
 }
 
 function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
@@ -143,27 +145,6 @@ function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
     ...changes.slice(puts.length).map(row),
     ...leased.map(({ key }) => `  kept     ${quoteWordIfNeeded(key)}, because it has a lease`),
   ];
-}
-
-/** A prefix that ends within a word also matches other words. It may delete only within the one folder that has all records. */
-function refuseNeighbours(
-  invocation: Invocation,
-  prefix: string,
-  { changes }: PrunePlan,
-  records: ReadonlyMap<string, string>,
-): void {
-  const deleted = changes.filter((change) => effectOf(change) === 'deleted').map(({ key }) => key);
-  if (/[/:]$/.test(prefix) || deleted.length === 0) return;
-  const keys = [...records.keys(), ...deleted];
-  const folder = [`${prefix}/`, `${prefix}:`].find((each) => keys.some((key) => key.startsWith(each)));
-  const isSafe = folder === undefined ? /[^\p{L}\p{N}]$/u.test(prefix) : keys.every((key) => key.startsWith(folder));
-  if (isSafe) return;
-  const meant = folder ?? `${prefix}/`;
-  const example = deleted.find((key) => !key.startsWith(meant)) ?? deleted[0] ?? '';
-  const line = repeatLine('import', invocation, { prefix: meant, 'dry-run': true });
-  throw new UsageError(`the prefix ${excerpt(prefix)} is not a folder, and --prune would delete ${excerpt(example)}`, {
-    next: `to see what it would do with the folder ${excerpt(meant)}: ${line}`,
-  });
 }
 
 function preview(plan: PrunePlan, loss: readonly string[], refusal: UsageError | null): Report {

@@ -71,3 +71,13 @@ describe('export of a store that changes', () => {
     expect(moving).toMatchObject({ exit: 0, out: expect.stringContaining('each page at its own revision') });
   });
 });
+
+it.each(['ndjson', 'tsv'])('ends a failed %s export to a stream with a line that --prune refuses', async (format) => {
+  const cluster = changing(10, (write) => {
+    for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+  });
+  const { out } = await cli(['export', '-', '--format', format], { cluster });
+  expect(out).toContain('k0001');
+  const pruned = await cli(['import', '-', '--prefix', 'app/', '--prune'], { cluster, input: out });
+  expect(pruned).toMatchObject({ exit: 1, err: expect.stringContaining('the export that wrote this input failed') });
+});

@@ -1,8 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { openExportFile } from '../../../src/ops/transfer/export-target.ts';
+import type { CliIo } from '../../../src/ops/terminal/io.ts';
+import { openExportFile, openExportTarget } from '../../../src/ops/transfer/export-target.ts';
 import { evaluateAsWindows } from '../../support/as-windows.ts';
 
 const REFUSED = {
@@ -47,4 +50,16 @@ it('on Windows, warns that PowerShell can damage standard output, unless that is
       await openExportTarget('-', { out: { isTTY: name === 'terminal' }, err: { write: (text) => (warnings[name] = text) } });
     return warnings;`);
   expect(warnings).toEqual({ pipe: expect.stringMatching(/^warning: PowerShell .* Name a file/) });
+});
+
+it('can write a last line to a named pipe after an interruption', async () => {
+  const path = join(dir, 'pipe');
+  execFileSync('mkfifo', [path]);
+  const received = readFile(path, 'utf8');
+  const interrupt = new AbortController();
+  const target = await openExportTarget(path, {} as CliIo, interrupt.signal);
+  interrupt.abort();
+  await target.write('last\n');
+  await target.discard();
+  expect(await received).toBe('last\n');
 });

@@ -78,8 +78,8 @@ describe('import', () => {
 
   it('keeps its flags in the command that converts a file', async () => {
     const flags = ['--dry-run', '--prefix', 'my app/', '--cluster', 'prod'];
-    const yaml = await cli(['import', file('a.yml', 'a: 1\n'), ...flags], { env: env() });
-    expect(yaml.err).toContain("| raftkv-tui import - --format json --dry-run --prefix='my app/' --cluster=prod\n");
+    const toml = await cli(['import', file('a.toml', 'a = 1\n'), ...flags], { env: env() });
+    expect(toml.err).toContain("| raftkv-tui import - --format json --prefix='my app/' --cluster=prod --dry-run\n");
     const utf32 = join(dir, 'wide.csv');
     writeFileSync(utf32, Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]));
     const wide = await cli(['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags], { env: env() });

@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openImportSource } from '../../../src/ops/transfer/import-source.ts';
 import { KeyTags } from '../../../src/ops/transfer/key-tags.ts';
@@ -112,8 +113,7 @@ it.each<[string, string | Buffer, string, object]>([
 });
 
 it.each<[string, string, string | Buffer]>([
-  ['a.yml', 'yq -r @json', 'a: 1,2\n'],
-  ['config', 'yq -r @json', '# a, b\nserver:\n  hosts: a,b\n'],
+  ['config', '--format yaml --dry-run', '# a, b\nserver:\n  hosts: a,b\n'],
   ['a.ini', 'TOML or INI', '[db]\na=1,2\n'],
   ['snapshot.db', 'a snapshot of etcd', bytes(`${'\0'.repeat(16)}\xed\xda\x0c\xed\x02\0`)],
   ['a.png', 'it is binary', bytes('\x89PNG\r\n\0\0')],
@@ -274,4 +274,44 @@ it('shows the key whole, and only the encodings that give readable text', async 
   const { err } = await run('a.csv', Buffer.from('key,value\nkey2,Gr\xfc\xdfe\n', 'latin1'));
   expect(err).toMatch(/\(windows-1252 reads "?key2,Grüße"?\)/);
   expect(err).not.toContain('records were written');
+});
+
+describe('gzip', () => {
+  it('is recognised if its first bytes arrive one by one', async () => {
+    const pieces = [...gzipSync('A=1\n')].map((byte) => Buffer.from([byte]));
+    const source = await openImportSource('-', null, Readable.from(pieces), new AbortController().signal);
+    expect(source.head.toString()).toBe('A=1\n');
+  });
+
+  it('prunes nothing if it is cut off far from its beginning', async () => {
+    const packed = gzipSync(`A=1\n${`#${'x'.repeat(100_000)}\n`.repeat(80)}`).subarray(0, -4);
+    const { exit, err } = await run('a.env.gz', packed, '--prune', '--prefix', 'app/');
+    expect([exit, err, stored()]).toEqual([1, expect.stringMatching(/cut off.*--prune needs every record/), {}]);
+  });
+
+  it('is not assumed from the name', async () => {
+    await run('a.csv.gz', '{"key":"a","value":"1"}\n');
+    expect(stored()).toEqual({ a: '1' });
+  });
+});
+
+it.each<[string, RegExp, string | Buffer]>([
+  ['a.env.zst', /zstdcat \S+ > converted-a.env && raftkv-tui import converted-a.env --prune/, bytes('\x28\xb5\x2f\xfd')],
+  ['a.env', /iconv .* > converted-a.env && /, bytes('\xff\xfe\0\0')],
+  ['a.db', /sqlite3 .* > converted-a.db && /, 'SQLite format 3\0'],
+  ['a.toml', /tomlq .* --format json .* --dry-run$/m, 'a = 1\n'],
+  ['a.toml.gz', /gzip -dc .* tomlq . unpacked-a.toml .* --dry-run$/m, gzipSync('a = 1\n')],
+  ['a.ini', /jc --ini .* --format json .* --dry-run$/m, '[db]\na=1\n'],
+  ['a.xml', /jc --xml .* --format json .* --dry-run$/m, '<a>\n</a>\n'],
+])('advises a line for %s in which --prune cannot miss a failure', async (name, line, content) => {
+  expect((await run(name, content, '--prune', '--prefix', 'app/')).err).toMatch(line);
+});
+
+it.each([
+  [[], ['--flatten'], { 'db/host': 'a' }],
+  [['--flatten'], [], { db: '{"host":"a"}' }],
+])('does not resume an import with %j under %j', async (first, second, expected) => {
+  expect((await run('a.json', '{"db":{"host":"a"},"":1}', ...first)).exit).toBe(1);
+  expect((await run('a.json', null, ...second)).err).toContain('different options');
+  expect(stored()).toMatchObject(expected);
 });

@@ -167,7 +167,7 @@ describe('detectFormat', () => {
     ['-', '{"header":{"cluster_id":1},', 'etcd'],
     ['-', '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="},', 'consul'],
   ] as const)('%s beginning with %j is %s', (name, beginning, format) => {
-    const detect = (): string => detectFormat(name, { text: beginning, isComplete: true });
+    const detect = (): string => detectFormat({ name, baseName: name }, { text: beginning, isComplete: true });
     if (format === null) expect(detect).toThrow('JSON and as TSV');
     else expect(detect()).toBe(format);
   });

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { cli, type Run } from '../../cli/fake-io.ts';
@@ -57,6 +58,7 @@ const FORMS: Readonly<Record<string, (text: string) => string | Buffer>> = {
   'CR line ends': (text) => text.replaceAll('\n', '\r'),
   'UTF-16LE and CRLF': (text) => utf16(`\ufeff${text.replaceAll('\n', '\r\n')}`, false),
   'no line end at the end': (text) => text.trimEnd(),
+  gzip: (text) => gzipSync(text),
   'empty lines': (text) => text.replaceAll('\n', '\n\n'),
   'a line of blanks at the end': (text) => `${text}   \n`,
 };
@@ -69,7 +71,8 @@ describe.each(Object.keys(SAMPLES))('%s', (name) => {
 
   it.each([
     ['Latin-1', (text: string) => Buffer.from(text, 'latin1'), 'with --encoding'],
-    ['gzip', () => Buffer.from([0x1f, 0x8b, 8, 0]), 'zcat'],
+    ['gzip that is cut off', (text: string) => gzipSync(text).subarray(0, -4), 'cut off'],
+    ['zstd', () => Buffer.from([0x28, 0xb5, 0x2f, 0xfd]), 'zstdcat'],
     ['xlsx', () => Buffer.from('PK\x03\x04'), 'save it as CSV'],
   ] as const)('is refused in %s', async (_, change, cause) => {
     const run = await imported(name, change(SAMPLES[name] ?? ''));

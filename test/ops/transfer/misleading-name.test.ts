@@ -21,6 +21,7 @@ it.each(['app.env', '.env.local', 'app.YAML', 'keys.ndjson.gz'])('warns of %s, a
   writeFileSync(join(dir, name), 'PORT=8080\n');
   const { exit, err } = await exportTo(name);
   expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*--format/)]);
+  expect(err).toContain('may hold secrets');
   expect(readFileSync(/kept as (.*)/.exec(err)?.[1] ?? '', 'utf8')).toBe('PORT=8080\n');
   expect(readFileSync(join(dir, name), 'utf8')).toBe('{"key":"PORT","value":"1"}\n');
 });

@@ -70,6 +70,13 @@ it.each([
   ['--prefix app/ --format env', '# nothing\n', 1, 'no records'],
   ['--prefix app/ --skip-bad', '{"key":"A","value":"9"}\nbroken\n', 1, 'line 2'],
   ['--prefix app/ --format json', '{"A": "9", "B"', 1, 'nothing was written'],
+  ['--prefix app/ --format etcd', '{"kvs":[{"key":"QQ==","value":"OQ=="}],"more":true}', 1, 'partial'],
+  ['--prefix app/ --format etcd', '{"kvs":[{"key":"QQ==","value":"OQ=="}],"count":3}', 1, 'partial'],
+  ['--prefix app/ --max-deletes 0', 'A=9\nB=9\n', 2, 'would delete 1 key ("app/C")'],
+  ['--prefix app/ --max-deletes 1 --yes', 'A=9\n', 2, 'would delete 2 keys'],
+  ['--prefix app/ --max-deletes 1 --dry-run', 'A=9\n', 2, 'would delete 2 keys'],
+  ['--prefix app/ --max-deletes=', 'A=9\n', 2, '--max-deletes'],
+  ['--prefix app/ --flatten', '{"app":{"A":9}}', 2, 'already begins with the prefix'],
   ['--quiet', 'A=9\n', 2, 'needs a --prefix'],
   ['--prefix=', 'A=9\n', 2, 'needs a --prefix'],
   ['--prefix app', 'A=9\n', 2, 'would delete "apple"'],
@@ -143,4 +150,47 @@ it('says that it is waiting while the cluster does not answer', async () => {
   const network: Network = (serve, params) => ('success' in params ? vi.advanceTimersByTimeAsync(5_000).then(serve) : serve());
   const { prune } = await storeWith(OLD, { network });
   expect(await prune('A=1\n')).toMatchObject({ exit: 0, err: expect.stringContaining('waiting for the cluster') });
+});
+
+it('names the line that allows the deletions', async () => {
+  const { run, prune, contents } = await storeWith(OLD);
+  const advised = /are right: (.*)/.exec((await prune('A=9\n', '--max-deletes 1')).err)?.[1] ?? '';
+  expect(advised).toMatch(/--max-deletes 2$/);
+  expect(await run(advised, 'A=9\n')).toMatchObject({ exit: 0, err: '' });
+  expect(await contents()).toBe('app/A=9 apple=x');
+});
+
+it.each([
+  ['{"message":"not found"}', '', /^warning: the file has none of the keys under "app\/"/],
+  ['{"name":1,"db":{"host":1}}', '', /^warning: an object .* "app\/db\/" .*--flatten/],
+  ['{"app":{"mode":1},"db":{"host":2}}', '--flatten', /^$/],
+])('applies %s %s, and warns only if it does not fit the prefix', async (input, flags, warning) => {
+  const { prune } = await storeWith({ 'app/name': '1', 'app/db/host': '1' });
+  expect(await prune(input, flags)).toMatchObject({ exit: 0, err: expect.stringMatching(warning) });
+});
+
+it.each([
+  ['put app/A other', /^warning: another client changed "app\/A"/],
+  ['del app/A', /^warning: another client changed "app\/A"/],
+  ['put app/D new', /^warning: another client changed "app\/D"/],
+  ['put app/A 1', /^$/],
+  ['put apple y', /^$/],
+])('warns only if a concurrent %s leaves the prefix different from the file', async (line, warning) => {
+  const [verb, key = '', value = ''] = line.split(' ');
+  const unordered = { ordered: false } as object;
+  const network: Network = async (serve, params) => {
+    if ('success' in params) await (verb === 'put' ? store.kv.put(key, value, unordered) : store.kv.delete(key, unordered));
+    return serve();
+  };
+  const store: Store = await storeWith(OLD, { network });
+  expect(await store.prune('A=1\nB=9\n')).toMatchObject({ exit: 0, err: expect.stringMatching(warning) });
+});
+
+it('exports no key with a lease under --skip-leased, even if they fill a page', async () => {
+  const { kv, run } = await storeWith({ z: '1' });
+  const lease = await kv.grantLease(60_000);
+  for (let i = 0; i <= 1_000; i += 1) await kv.put(`lock/${i}`, '=held', { lease });
+  const err = expect.stringContaining('left out 1,001 keys');
+  expect(await run('export - --skip-leased --format csv')).toMatchObject({ out: 'key,value\nz,1\n', err });
+  expect(await run('export - --skip-leased --format json --prefix lock/')).toMatchObject({ out: '{\n}\n', err });
 });

@@ -3,7 +3,7 @@
 import { flag } from '../flag.ts';
 import { param, program } from './define.ts';
 
-export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup'] as const;
+export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup', 'yaml'] as const;
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
 
 export const DATA_PROGRAMS = [
@@ -20,7 +20,7 @@ export const DATA_PROGRAMS = [
     params: [
       param(
         '<file>',
-        'NDJSON {"key","value"}, JSON, TSV, CSV, .env, .properties, a backup, or a dump of etcdctl or consul; - reads standard input',
+        'NDJSON {"key","value"}, JSON, YAML, TSV, CSV, .env, .properties, a backup, or a dump of etcdctl or consul, also gzipped; - reads standard input',
       ),
     ],
     group: 'data',
@@ -29,7 +29,9 @@ export const DATA_PROGRAMS = [
       format: flag.choice("the format (default: detected from the file's name and content)", IMPORT_FORMATS),
       dryRun: flag.switch('write nothing; show the format, the first records and what would change'),
       prefix: flag.key('add this prefix to every key'),
+      flatten: flag.switch('make a key of each nested value in YAML or JSON, such as db/host'),
       prune: flag.switch('make --prefix equal to the file: write only what differs, and delete the keys that the file lacks'),
+      maxDeletes: flag.integer('with --prune: write nothing if more than this many keys would be deleted'),
       fullKeys: flag.switch('with --prune: the keys in the file already begin with --prefix, as those of an export do'),
       encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
       headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
@@ -47,11 +49,12 @@ export const DATA_PROGRAMS = [
     examples: [
       'import cities.ndjson',
       'import .env --prefix app/ --dry-run',
-      'import .env --prefix app/ --prune',
+      'import .env --prefix app/ --prune --max-deletes 5',
+      'import app.yaml --prefix config/ --flatten',
       'import report.csv --encoding gbk --header-rows 2',
       'import data.tsv --in-flight 8',
       'import people.csv --key-column id --value-column name',
-      'import <(zcat dump.ndjson.gz)',
+      'import dump.ndjson.gz',
       'import store.backup --endpoints host1:2379',
     ],
     effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
@@ -67,6 +70,7 @@ export const DATA_PROGRAMS = [
         EXPORT_FORMATS,
       ),
       prefix: flag.key('only keys that begin with this'),
+      skipLeased: flag.switch('leave out the keys that have a lease, such as locks'),
       anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
     },
     examples: ['export backup.ndjson', 'export keys.csv --format spreadsheet', 'export - --format tsv --prefix city:'],

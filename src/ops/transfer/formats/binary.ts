@@ -1,10 +1,11 @@
 /** Names the binary files that users try to import, and the way to their keys. */
 import { isUtf8 } from 'node:buffer';
+import type { Advice } from './items.ts';
 
-type Refusal = readonly [what: string, next: string];
+type Refusal = readonly [what: string, next: Advice];
 
 const AS_CSV = 'save it as CSV';
-const UTF32: Refusal = ['UTF-32', 'import <(iconv -f UTF-32 -t UTF-8 FILE) FLAGS'];
+const UTF32: Refusal = ['UTF-32', { converter: 'iconv -f UTF-32 -t UTF-8 FILE' }];
 
 export interface Compression {
   readonly name: string;
@@ -28,8 +29,7 @@ export const COMPRESSION_HEAD_BYTES = 10;
 const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
   [0, 'PK\x03\x04', ['a zip archive or a spreadsheet', AS_CSV]],
   ...COMPRESSIONS.map(
-    ([at, bytes, { name, reader }]) =>
-      [at, bytes, [`compressed with ${name}`, `raftkv-tui import <(${reader} FILE) FLAGS`]] as const,
+    ([at, bytes, { name, reader }]) => [at, bytes, [`compressed with ${name}`, { converter: `${reader} FILE` }]] as const,
   ),
   [0, '\xd0\xcf\x11\xe0', ['an Excel or Office file', AS_CSV]],
   [0, '\xff\xfe\0\0', UTF32],
@@ -42,11 +42,7 @@ const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
       'restore it with etcdutl snapshot restore, then: etcdctl get --prefix "" -w json | raftkv-tui import - FLAGS',
     ],
   ],
-  [
-    0,
-    'SQLite format 3\0',
-    ['an SQLite database', 'raftkv-tui import <(sqlite3 -csv -header FILE "select key, value from TABLE") FLAGS'],
-  ],
+  [0, 'SQLite format 3\0', ['an SQLite database', { converter: 'sqlite3 -csv -header FILE "select key, value from TABLE"' }]],
   [0, 'REDIS00', ['a Redis dump', 'write its keys as NDJSON or CSV']],
   [0, 'PAR1', ['a Parquet file', AS_CSV]],
   [257, 'ustar', ['a tar archive', 'unpack it: tar -xf FILE']],

@@ -1,17 +1,7 @@
 /** Decodes an import file strictly: an invalid byte is an error with a line, never a replacement character. */
 import { isUtf8 } from 'node:buffer';
 import { detectEncoding } from '../../../base/text/edited-text.ts';
-import { excerpt, type ImportWarning } from './items.ts';
-
-export class DecodeError extends Error {
-  override readonly name = 'DecodeError';
-  readonly line: number;
-
-  constructor(message: string, line: number) {
-    super(message);
-    this.line = line;
-  }
-}
+import { excerpt, type ImportWarning, UnreadableError } from './items.ts';
 
 const LF = 0x0a;
 const CR = 0x0d;
@@ -19,7 +9,7 @@ const COMMON_ENCODINGS = ['utf-8', 'gbk', 'big5', 'shift_jis', 'windows-1252'];
 /** A preview shows this many bytes before the first one that is not ASCII, and this many from there on. */
 const PREVIEW_BYTES = { before: 24, after: 12 };
 
-/** Yields text that never splits a character. Before it throws a DecodeError, it yields the lines that were valid. */
+/** Yields text that never splits a character. Before it throws an UnreadableError, it yields the lines that were valid. */
 export async function* decode(source: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<string> {
   const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
   let line = 1;
@@ -38,12 +28,12 @@ export async function* decode(source: AsyncIterable<Uint8Array>, encoding: strin
     line += countLineEnds(text) - Number(endedInCr && text.startsWith('\n'));
     if (text !== '') endedInCr = text.endsWith('\r');
     yield text;
-    if (invalid !== null) throw new DecodeError(describeInvalid(invalid, encoding), line);
+    if (invalid !== null) throw new UnreadableError(describeInvalid(invalid, encoding), line);
   }
   try {
     decoder.decode();
   } catch {
-    throw new DecodeError('the file ends inside a character: it is cut off, or needs --encoding', line);
+    throw new UnreadableError('the file ends inside a character: it is cut off, or needs --encoding', line);
   }
 }
 

@@ -50,6 +50,20 @@ export interface ImportWarning {
   readonly message: string;
 }
 
+/** The file cannot be read from this line on. The reader turns it into a fatal problem. */
+export class UnreadableError extends Error {
+  override readonly name = 'UnreadableError';
+  readonly line: number;
+
+  constructor(message: string, line: number) {
+    super(message);
+    this.line = line;
+  }
+}
+
+/** The next step for a file that is refused, with FILE and FLAGS to fill in. A `converter` prints the file in a readable form. */
+export type Advice = string | { readonly converter: string };
+
 /** The beginning of a file, from which its format and layout are detected. */
 export interface Sample {
   readonly text: string;

@@ -29,6 +29,7 @@ export interface SplitOptions {
   readonly inner?: string | null;
   /** The input is a sequence of objects, which are returned as elements. */
   readonly isSequence?: boolean;
+  readonly maxPartLength?: number;
 }
 
 /** The key of a record that cannot be parsed, for messages. */
@@ -44,6 +45,7 @@ const MAX_NAME_LENGTH = 2_048;
 export class JsonSplitter {
   readonly #inner: string | null;
   readonly #isSequence: boolean;
+  readonly #maxPartLength: number;
   #previous = 0;
   #line = 1;
   /** The objects and arrays around the current position, from the outermost to the one that is being split. */
@@ -57,9 +59,10 @@ export class JsonSplitter {
   /** Line number at which the current member of the JSON document starts; null before its first character. */
   #startedAt: number | null = null;
 
-  constructor({ inner = null, isSequence = false }: SplitOptions = {}) {
+  constructor({ inner = null, isSequence = false, maxPartLength = MAX_RECORD_LENGTH }: SplitOptions = {}) {
     this.#inner = inner;
     this.#isSequence = isSequence;
+    this.#maxPartLength = maxPartLength;
     if (isSequence) this.#stepAround('[', []);
   }
 
@@ -150,7 +153,7 @@ export class JsonSplitter {
 
   #append(text: string, members: Part[]): void {
     this.#text += text;
-    if (this.#text.length > MAX_RECORD_LENGTH) this.#fail('a member is too long', members);
+    if (this.#text.length > this.#maxPartLength) this.#fail('a member is too long', members);
   }
 
   #finishMember(isLast: boolean, members: Part[]): void {

@@ -8,6 +8,7 @@ import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { recordWithFields } from './encoded-value.ts';
+import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
 import { fatal, fromBase64, type Item, type Note, type Parsed, type Problem, problem, record } from './items.ts';
 import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
@@ -91,6 +92,7 @@ function consulDialect(): Dialect {
 /** Parses `{"key": .., "value": ..}` or `{"key": .., "base64": ..}`; null for an empty line. */
 export function parseRecord(text: string): Parsed | null {
   if (text.trim() === '') return null;
+  if (marksFailedExport(text)) return FAILED_EXPORT;
   if (text.trim() === '{') return problem('not JSON on one line: convert the file with jq -c .');
   const parsed = parseObject(text);
   if (typeof parsed === 'string') return problem(parsed, guessKey(text));

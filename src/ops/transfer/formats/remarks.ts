@@ -20,7 +20,8 @@ export const REMARKS = {
   decoded: 'the value was decoded, as a field or column beside it says',
   'not-decoded':
     'the value is stored as written, since an encoding may belong to other data; to decode a column NAME, call its marker NAME_encoding',
-  nested: 'an object or array is stored as one value, in JSON',
+  nested: 'an object or array is stored as one value, in JSON; with --flatten, each member of an object becomes a key',
+  list: 'a list is stored as one value, in JSON',
   'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
   'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
   header: 'the row above is read as a header; if it is a record, add --header-rows 0',

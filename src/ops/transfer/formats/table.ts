@@ -2,6 +2,7 @@
 
 import { compareKeys } from '../../../store/kv/key-order.ts';
 import { recordWithFields } from './encoded-value.ts';
+import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
 import {
   type Cells,
   type Header,
@@ -53,6 +54,7 @@ export class Table {
   read(row: Cells, remarks: readonly Remark[] = []): Parsed | null {
     if (row.length > MAX_CELLS) return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
     if (isEmptyRow(row)) return null;
+    if (row.length === 1 && marksFailedExport(row[0])) return FAILED_EXPORT;
     this.#rows += 1;
     const { columns, headerRows } = this.#options;
     if (this.#rows > this.#top) return this.#findMismatch(row) ?? this.#record(row, remarks);

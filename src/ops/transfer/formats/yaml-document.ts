@@ -1,0 +1,109 @@
+/** Parses one YAML document with the package yaml. Its failsafe schema keeps every scalar as it is written. */
+import { Composer, CST, type Document, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from 'yaml';
+import { countLineEnds } from './decode.ts';
+import { excerpt, MAX_RECORD_LENGTH, shorten, UnreadableError } from './items.ts';
+import { describeExcess, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
+
+export type LineFinder = (offset: number) => number;
+
+export interface YamlDocument {
+  readonly root: ParsedNode | null;
+  readonly lineAt: LineFinder;
+}
+
+const standardTag = (name: string): string => `tag:yaml.org,2002:${name}`;
+export const LITERAL_TAGS: readonly string[] = ['int', 'float', 'bool', 'null'].map(standardTag);
+export const MERGE_TAG = standardTag('merge');
+export const UNQUOTED_TEMPLATE = 'a template such as {{ name }} is not YAML: render the file first, or put the value in quotes';
+
+const OPTIONS: ConstructorParameters<typeof Composer>[0] = {
+  schema: 'failsafe',
+  customTags: [...LITERAL_TAGS, MERGE_TAG, standardTag('timestamp')].map((tag) => ({ tag, resolve: (text: string) => text })),
+  resolveKnownTags: false,
+  merge: false,
+  // The package's own check takes quadratic time.
+  uniqueKeys: false,
+};
+/** With one of these in the environment, the package prints the file, secrets included, to standard output. */
+const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM'];
+/** Besides the open collections, the parser's stack holds the document and a scalar. */
+const MAX_PARSER_STACK = NESTED_LIMITS.depth + 2;
+
+/** Throws an UnreadableError for anything but one valid document. */
+export function parseYamlDocument(text: string): YamlDocument {
+  refuseExcess(text);
+  using _quiet = suspendDiagnostics();
+  const lines = new LineCounter();
+  const lineAt: LineFinder = (offset) => lines.linePos(offset).line;
+  const [document, second] = new Composer(OPTIONS).compose(parseTokens(text, lines), true, text.length);
+  const error = document && findError(document);
+  if (error !== undefined) throw new UnreadableError(describeError(error, text), lineAt(error.pos[0]));
+  if (second !== undefined)
+    throw new UnreadableError('a second YAML document begins here: put each one in a file of its own', lineAt(second.range[0]));
+  return { root: document?.contents ?? null, lineAt };
+}
+
+/** Counting is quick and takes no memory, whereas the parser keeps an object for each token, and for each line of a scalar. */
+function refuseExcess(text: string): void {
+  let tokens = 0;
+  let items = 0;
+  let line = 1;
+  for (const token of new Lexer().lex(text)) {
+    if (token === CST.SCALAR) continue;
+    if (token.length > MAX_RECORD_LENGTH) throw new UnreadableError('the value is too long', line);
+    const lineEnds = countLineEnds(token);
+    tokens += Math.max(1, lineEnds);
+    if (token === '-' || token === ',') items += 1;
+    if (tokens > NESTED_LIMITS.tokens) throw new UnreadableError(describeExcess('tokens'), line);
+    if (items > NESTED_LIMITS.values) throw new UnreadableError(describeExcess('values'), line);
+    line += lineEnds;
+  }
+}
+
+/** Turns off the debug output, and the stack traces of the errors that the package collects for every faulty token. */
+function suspendDiagnostics(): Disposable {
+  const { stackTraceLimit } = Error;
+  const variables = Object.entries(process.env).filter(([name]) => DEBUG_VARIABLES.includes(name));
+  Error.stackTraceLimit = 0;
+  for (const [name] of variables) delete process.env[name];
+  return {
+    [Symbol.dispose]: () => {
+      Error.stackTraceLimit = stackTraceLimit;
+      Object.assign(process.env, Object.fromEntries(variables));
+    },
+  };
+}
+
+function* parseTokens(text: string, lines: LineCounter): Generator<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let isUnquotedText = false;
+  for (const token of new Lexer().lex(text)) {
+    for (const parsed of parser.next(isUnquotedText ? token : preferSingleQuotes(token))) {
+      yield parsed;
+      if (parsed.type === 'error') return;
+    }
+    isUnquotedText = token === CST.SCALAR;
+    if (parser.stack.length > MAX_PARSER_STACK) throw new UnreadableError(TOO_DEEP, lines.lineStarts.length);
+  }
+  yield* parser.end();
+}
+
+/** Text in double quotes takes the package 32 bytes for each character. Without escapes, single quotes mean the same. */
+function preferSingleQuotes(token: string): string {
+  return /^"[^"'\\\n]*"$/.test(token) ? `'${token.slice(1, -1)}'` : token;
+}
+
+const isAboutTag = ({ code }: YAMLError): boolean => code === 'TAG_RESOLVE_FAILED' || code === 'BAD_COLLECTION_TYPE';
+
+function findError({ errors, warnings }: Document.Parsed): YAMLError | undefined {
+  return errors[0] ?? warnings.find(isAboutTag);
+}
+
+function describeError(error: YAMLError, text: string): string {
+  const [start, end] = error.pos;
+  if (isAboutTag(error))
+    return `the tag ${excerpt(text.slice(start, end))} is not supported here: remove it, or put the value in quotes if it is text`;
+  const [line = ''] = text.slice(text.lastIndexOf('\n', start - 1) + 1).split('\n', 1);
+  return /^[^"'#]*\{[{%]/.test(line) ? UNQUOTED_TEMPLATE : `not valid YAML: ${shorten(error.message)}`;
+}
