@@ -15,7 +15,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 async function importFile(name: string, content: string | Buffer, ...flags: string[]): Promise<Run & { readonly keys: object }> {
   const cluster = fakeCluster();
   writeFileSync(join(dir, name), content);
-  const run = await cli(['import', join(dir, name), ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
+  const run = await cli(['import', join(dir, name), '--quiet', ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
   return { ...run, keys: Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value])) };
 }
 

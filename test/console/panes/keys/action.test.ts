@@ -60,7 +60,7 @@ it('touches no key that was changed after the preview, or after the change to un
   await session.press('O');
   await kv.put('a/1', 'theirs');
   expect(await session.press('U')).toContain('because it was written since: a/1');
-  expect(await session.press('enter')).toContain('overwrites those later writes');
+  expect(await session.press('enter')).toContain('revert a/1 --to 4 --until 7');
   expect(await stored()).toEqual({ 'a/1': 'theirs', 'a/2': 'newer', b: 'three' });
 });
 
