@@ -21,6 +21,8 @@ const VALUE_CELLS = 9;
 
 interface Series {
   readonly id: string;
+  /** False if the node is down, paused or silent. */
+  readonly isAnswering: boolean;
   readonly values: readonly (number | null)[];
   /** The newest figure, or why the node has none. */
   readonly current: Reading | { readonly value: null; readonly note: string };
@@ -36,8 +38,7 @@ export function renderNodePlot(state: State, plot: NodePlot, { width, height }: 
   const axes = planAxes(state, plot, Math.max(1, width - labelCells - 1));
   const all = state.status.nodes.map((node) => seriesOf(state, node, plot, axes));
   const room = Math.max(1, height - NODE_PLOT_EXTRA_ROWS);
-  const worst = all.toSorted((a, b) => (b.current.value ?? -1) - (a.current.value ?? -1)).slice(0, room);
-  const shown = all.filter((series) => worst.includes(series));
+  const shown = chooseWorst(all, room);
   const rows = shown.flatMap(({ id, values, current }) => {
     const text = current.value === null ? current.note : formatPoint(plot, current);
     const value = firstFitting([text, current.value === null ? 'unknown' : plot.text(current.value)], VALUE_CELLS) || text;
@@ -62,13 +63,24 @@ export function renderNodePlot(state: State, plot: NodePlot, { width, height }: 
   ];
 }
 
+/** Nodes that do not answer come first, but they leave a row for the highest figure. The result keeps the order of `all`. */
+function chooseWorst(all: readonly Series[], count: number): readonly Series[] {
+  const silent = all.filter(({ isAnswering }) => !isAnswering).slice(0, Math.max(1, count - 1));
+  const others = all.filter((series) => !silent.includes(series));
+  const highestFirst = others.toSorted((a, b) => (b.current.value ?? -1) - (a.current.value ?? -1));
+  const worst = [...silent, ...highestFirst].slice(0, count);
+  return all.filter((series) => worst.includes(series));
+}
+
 function seriesOf({ now, status }: State, node: ObservedNode, { figure }: NodePlot, { samples }: PlotAxes): Series {
   const readings = samples.map((sample) => sample?.nodes.get(node.id)?.[figure]);
   const newest = readings.slice(-CURRENT_SECONDS).findLast((reading) => reading !== undefined);
   const reason = node.state === 'up' || node.unknown !== undefined ? 'no answer' : node.state;
+  const isAnswering: boolean = isCurrent(node, status, now);
   return {
     id: node.id,
+    isAnswering,
     values: readings.map((reading) => reading?.value ?? null),
-    current: isCurrent(node, status, now) ? (newest ?? { value: null, note: 'no data' }) : { value: null, note: reason },
+    current: isAnswering ? (newest ?? { value: null, note: 'no data' }) : { value: null, note: reason },
   };
 }

@@ -100,6 +100,18 @@ it('keeps the worst of nine nodes where not all fit', () => {
   expect([rows[0], rows.at(-1)]).toEqual([expect.stringContaining('worst 5 of 9'), `n9      80ms ${bars('▇')}`]);
 });
 
+it.each(['paused', 'down'] as const)('counts a node that is %s among the worst', (state) => {
+  const rows = plotRows(watch(withNode(healthy(9), 'n9', { state }, {})), 'LAG');
+  expect(rows.at(-1)).toMatch(new RegExp(`^n9 +${state}`));
+});
+
+it('keeps the slowest node beside many that are down', () => {
+  const slow = withNode(healthy(9), 'n9', {}, timings(80));
+  const status = ['n2', 'n3', 'n4', 'n5', 'n6'].reduce((each, id) => withNode(each, id, { state: 'down' }, {}), slow);
+  const names = plotRows(watch(status), 'DISK SYNC').map((row) => row.slice(0, 2));
+  expect(names.slice(1)).toEqual(['n2', 'n3', 'n4', 'n5', 'n9']);
+});
+
 it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names', (count) => {
   const { nodes, ...rest } = withNode(healthy(count), 'n1', {}, timings(80));
   const state = watch({
