@@ -38,7 +38,10 @@ export interface LogRange {
 
 export const logEntries = slot<LogEntries>({ ...NOT_LOADED, loaded: new Map(), lastTerms: new Map(), ranges: '' });
 const history = slot<History>({ ...NOT_LOADED, entries: [], term: 0 });
+/** A leader may replace these entries. No node can then supply their text for a past moment. */
+const uncommitted = slot<{ readonly rows: readonly LogRow[] }>({ rows: [] });
 
+const MAX_UNCOMMITTED_ROWS = 1_024;
 const MAX_ROWS = 256;
 /** More single entries never fit in a row. */
 const NEWEST_ENTRIES = 24;
@@ -53,13 +56,14 @@ export function logsOf(state: State): ClusterStatusWithLogEntries {
   const known = CURRENT.get(status);
   if (known?.[0] === entries && known[1] === past) return known[2];
   const loaded = new Map([...entries.loaded].filter(([id]) => entries.lastTerms.get(id) === lastTermOf(status, id)));
-  const logs = { status, loaded, history: past.entries };
+  const remembered = state.moment === null ? [] : uncommitted.get(state).rows;
+  const logs = { status, loaded, history: past.entries, remembered };
   CURRENT.set(status, [entries, past, logs]);
   return logs;
 }
 
 /** After a step back in virtual time, other entries may take the same indexes and terms. */
-export const forgetLogs = (state: State): State => history.reset(logEntries.reset(state));
+export const forgetLogs = (state: State): State => uncommitted.reset(history.reset(logEntries.reset(state)));
 
 /** Entries from the leader, and from each node whose log may have others. Only a simulated node can be read while it is down. */
 export function rangesOf({ status, debug }: State, first: number, last: number): readonly LogRange[] {
@@ -99,9 +103,21 @@ export function loadLogs(before: State, wanted: readonly LogRange[] = [], isBack
     run: ({ driver }) => readRanges(driver, all),
     done: (later, read) => {
       const loaded = new Map([...retained, ...(isPast ? keepReportedRows(read, status) : read)]);
-      return logEntries.set(later, { loaded, lastTerms, ranges });
+      return logEntries.set(isPast ? later : rememberUncommitted(later, read, status), { loaded, lastTerms, ranges });
     },
   });
+}
+
+/** Adds the entries that their nodes have not committed, and drops those that the leader has committed since. */
+function rememberUncommitted(state: State, read: LogEntries['loaded'], cluster: ClusterStatus): State {
+  const leader = findLeaderNode(cluster)?.status;
+  const isCommitted = ({ index, term }: LogRow): boolean => term === leader?.term && index <= leader.commitIndex;
+  const added = cluster.nodes.flatMap(
+    ({ id, status }) => read.get(id)?.filter(({ index }) => index > (status?.commitIndex ?? 0)) ?? [],
+  );
+  const rows = [...uncommitted.get(state).rows, ...added].filter((row) => !isCommitted(row));
+  const distinct = new Map(rows.map((row) => [`${row.index} ${row.term}`, row]));
+  return uncommitted.set(state, { rows: [...distinct.values()].slice(-MAX_UNCOMMITTED_ROWS) });
 }
 
 /** Nodes answer from their present logs. An entry is the one of a past status if its index and term match (Raft §5.3). */

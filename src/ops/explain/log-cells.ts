@@ -62,6 +62,8 @@ export interface ClusterStatusWithLogEntries {
   readonly loaded: ReadonlyMap<NodeId, readonly LogRow[]>;
   /** Committed entries on both sides of earlier changes of term. */
   readonly history?: readonly EntryId[];
+  /** Entries that were read earlier, and that the nodes may have deleted since. */
+  readonly remembered?: readonly LogRow[];
 }
 
 export interface EntryId {
@@ -230,10 +232,11 @@ function rowAtOrBefore(rows: readonly LogRow[], index: number): number {
 
 /** The command of an entry, from any node: entries with the same index and term are equal (Log Matching, Raft §5.3). */
 export function findLoadedEntry(
-  { loaded }: Pick<ClusterStatusWithLogEntries, 'loaded'>,
+  { loaded, remembered = [] }: Pick<ClusterStatusWithLogEntries, 'loaded' | 'remembered'>,
   { index, term }: EntryId,
 ): LogRow | null {
-  return [...loaded.values()].map((rows) => findLogRow(rows, index)).find((row) => row?.term === term) ?? null;
+  const found = [...loaded.values()].map((rows) => findLogRow(rows, index)).find((row) => row?.term === term);
+  return found ?? remembered.find((row) => row.index === index && row.term === term) ?? null;
 }
 
 export function findLeaderNode(status: ClusterStatus): ObservedNode | null {
