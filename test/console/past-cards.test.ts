@@ -1,86 +1,30 @@
 /** Compares each past moment of simulated elections with the state that the simulator had then. */
 
 import { expect, it } from 'vitest';
-import type { NodeId } from '../../src/base/brand.ts';
 import { whyWritesStop } from '../../src/console/state/outage.ts';
-import { type Moment, RecordingNavigator, type TimeStep } from '../../src/console/state/recording-navigator.ts';
+import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
-import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
-import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
-import { EventFormatter } from '../../src/ops/cluster/watch/event-formatter.ts';
 import { isVictory } from '../../src/ops/explain/explanation-context.ts';
 import type { MemberStatus } from '../../src/store/replica/status.ts';
-import { fakeFault } from '../support/fake-picture.ts';
 import { loadElections } from '../support/recorded-elections.ts';
 import { searchSize } from '../support/search-size.ts';
+import { listMoments, WatchedSimulation, type WatchOptions } from '../support/watched-simulation.ts';
 
-interface Conditions {
+interface Conditions extends WatchOptions {
   readonly fault: 'kill' | 'isolate';
   /** Slow links make several nodes campaign at once. */
   readonly delayMs?: number;
-  /** The clock of every second node differs by this much. */
-  readonly skewMs?: number;
-  /** Each event is recorded one frame after the status that shows it. */
-  readonly areEventsLate?: boolean;
-}
-
-interface Recorded {
-  readonly recording: ClusterRecording;
-  /** The true status just after each event, by its number. */
-  readonly truths: ReadonlyMap<number, ClusterStatus>;
 }
 
 /** Records the loss of a leader as a console does. */
-async function recordElection(seed: number, { fault, delayMs, skewMs = 0, areEventsLate }: Conditions): Promise<Recorded> {
-  const env = await VirtualEnvironment.open({ nodes: 5, snapshotEntries: null }, seed);
-  const [recording, words, truths] = [new ClusterRecording(), new EventFormatter(), new Map<number, ClusterStatus>()];
-  const frameMs = seed % 2 === 0 ? 100 : 500;
-  const clockOf = (node: NodeId): number => env.now + (Number(node.slice(1)) % 2) * skewMs;
-  let fresh: ClusterEvent[] = [];
-  let late: ClusterEvent[] = [];
-  const report = (event: Omit<ClusterEvent, 'seq'>): void => {
-    fresh.push({ ...event, seq: truths.size + 1 });
-    truths.set(truths.size + 1, env.driver.status());
-  };
-  env.driver.onEvent(({ node, raft, ...event }) => {
-    const text = node && raft && words.describe(node, event.time, raft, 5);
-    if (node && raft && text) report({ ...event, ...text, node, raft, time: clockOf(node) });
-  });
-  const pass = async (ms: number): Promise<void> => {
-    for (let left = ms; left > 0; left -= frameMs) {
-      await env.pass(frameMs);
-      const status = env.driver.status();
-      const nodes = status.nodes.map((node) => ({
-        ...node,
-        status: node.status && { ...node.status, wallTime: clockOf(node.id) },
-      }));
-      recording.append({ ...status, nodes }, areEventsLate ? late : fresh, env.now, env.now);
-      [fresh, late] = [[], fresh];
-    }
-  };
-  const ids = env.driver.status().nodes.map(({ id }) => id);
-  const leader = env.driver.leader() as NodeId;
-  const others = ids.filter((id) => id !== leader);
-  const links = others.flatMap((from) => others.flatMap((to) => (from === to ? [] : `link ${from} ${to} --delay ${delayMs}ms`)));
-  for (const command of delayMs === undefined ? [] : links) await env.run(env.driver.act(fakeFault(0, command).action));
-  await pass(1_000);
-  const { fault: id } = await env.run(env.driver.act({ type: fault, nodes: [leader], forMs: null }));
-  const warning = { time: env.now, severity: 'warn', fault: null } as const;
-  report({ ...warning, node: null, kind: 'fault', text: `${fault} ${leader}`, fault: id });
-  if (fault === 'kill') report({ ...warning, node: leader, kind: 'process', text: 'killed (pid 1)' });
-  for (let waited = 0; waited < 20 && [leader, null].includes(env.driver.leader()); waited += 1) await pass(500);
-  await pass(1_500);
-  return { recording, truths };
-}
-
-function listMoments(navigator: RecordingNavigator, first: TimeStep, next: TimeStep): readonly Moment[] {
-  const moments: Moment[] = [];
-  for (let moment = navigator.go(first); moment !== null; moment = navigator.go(next)) {
-    moments.push(moment);
-    if (moment.election !== undefined && moment.election.steps.length === moment.election.of) break;
-  }
-  return moments;
+async function recordElection(seed: number, { fault, delayMs, ...options }: Conditions): Promise<WatchedSimulation> {
+  const simulation = await WatchedSimulation.open(seed, options);
+  if (delayMs !== undefined) await simulation.setLinks(() => `--delay ${delayMs}ms`);
+  await simulation.pass(1_000);
+  await simulation.inject(fault, simulation.firstLeader);
+  await simulation.awaitElection();
+  return simulation;
 }
 
 /** The cards of the running nodes. */
@@ -132,14 +76,11 @@ it.each(Object.entries(CASES))('shows nothing that came later after %s', async (
   const seen = { cards: 0, exact: 0, splits: 0 };
   for (let seed = 1; seed <= searchSize(40, 4); seed += 1) {
     const { recording, truths } = await recordElection(seed, conditions);
-    const played = listMoments(new RecordingNavigator(recording), 'play', 'play');
+    const played = listMoments(new RecordingNavigator(recording), 'play');
     seen.splits += Number(played.at(-1)?.election?.steps.some(({ text }) => text.includes('are split')));
     wrong.push(...[...checkSteps(played)].map((text) => `seed ${seed}: ${text}`));
     // The last step lies between events, so no truth was kept for it.
-    for (const moment of [
-      ...played.slice(0, -1),
-      ...listMoments(new RecordingNavigator(recording), 'event-back', 'event-back'),
-    ]) {
+    for (const moment of [...played.slice(0, -1), ...listMoments(new RecordingNavigator(recording), 'event-back')]) {
       const truth = truths.get(Math.max(...moment.events.map(({ seq }) => seq)));
       for (const card of cardsOf(moment)) {
         const real = truth?.nodes.find(({ id }) => id === card.id)?.status;
@@ -169,7 +110,7 @@ it('draws the cards of restarted nodes whose election was over before their firs
     const own = events.filter((each) => each.frame === frame).map(({ event }) => event);
     recording.append({ ...status, nodes }, own, time, time);
   }
-  const played = listMoments(new RecordingNavigator(recording), 'play', 'play');
+  const played = listMoments(new RecordingNavigator(recording), 'play');
   const winnerAt = (moment: Moment) => cardsOf(moment).find(({ id }) => id === victory.event.node);
   expect([...new Set(played.flatMap((moment) => winnerAt(moment)?.role ?? []))].slice(-3)).toEqual([
     'pre-candidate',
@@ -179,7 +120,7 @@ it('draws the cards of restarted nodes whose election was over before their firs
 });
 
 it('lets each winner of a recording of 0.9.0 lead exactly from its victory on', () => {
-  const moments = listMoments(new RecordingNavigator(loadElections()), 'event-back', 'event-back');
+  const moments = listMoments(new RecordingNavigator(loadElections()), 'event-back');
   const wrong = moments.flatMap((moment) =>
     cardsOf(moment).flatMap((card) =>
       [...checkLeader(moment, card, 0)].map((text) => `${moment.events.at(-1)?.text}: ${card.id} ${text}`),

@@ -1,6 +1,7 @@
 /** What the screen shows of the elections of real nodes, and what the keys do there. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { asNodeId, asTerm } from '../../src/base/brand.ts';
 import { describeLastElection } from '../../src/console/launch/spoken-election.ts';
 import { listTraceLines } from '../../src/console/panes/messages/lines.ts';
 import { recentKeys } from '../../src/console/state/recent-keys.ts';
@@ -8,8 +9,11 @@ import { RecordingNavigator } from '../../src/console/state/recording-navigator.
 import type { State } from '../../src/console/state/state.ts';
 import { buildKeymap } from '../../src/console/terminal/key-preferences.ts';
 import { recordedDriver } from '../../src/ops/cluster/recording/past-driver.ts';
+import { ConsoleBench, has } from '../support/console-bench.ts';
 import type { ConsoleSession } from '../support/console-session.ts';
 import { consoleState, press, promptOf, screenText } from '../support/console-state.ts';
+import { FakeDriver } from '../support/fake-driver.ts';
+import { FAKE_NOW, fakeEvent } from '../support/fake-picture.ts';
 import { expectGolden, expectScreen } from '../support/golden.ts';
 import { loadElections, watchElections } from '../support/recorded-elections.ts';
 
@@ -139,6 +143,26 @@ describe('P', () => {
     expect(session.text).toContain('< last election');
     await session.press('P');
     expect(session.state).toMatchObject({ view: 'log', moment: null });
+  });
+
+  it('is offered after attach only once the console has seen an election', async () => {
+    const { status, events } = afterKill().state;
+    const driver = new FakeDriver(status);
+    const bench = new ConsoleBench(driver, 200, 60);
+    await bench.output.until(has('LAST ELECTION'));
+    const shiftMs = FAKE_NOW - 600_000 - (events.items.at(-1)?.time ?? 0);
+    for (const event of events.items) driver.emit({ ...event, time: event.time + shiftMs });
+    await bench.output.until(has('n2 wins with 3 votes'));
+    expect(bench.output.text).not.toContain('P play');
+    await bench.type('p', has('Esc live'));
+    expect(bench.output.text).not.toContain('P play');
+    await bench.type('p', has('LIVE'));
+    const raft = { type: 'election', term: asTerm(3), preVote: true, reason: 'no leader in sight' } as const;
+    driver.emit(fakeEvent(1_000, 'asks for pre-votes', { time: FAKE_NOW + 1, node: asNodeId('n1'), kind: 'election', raft }));
+    await bench.output.until(has('P plays it step by step'));
+    await bench.type('P', has('STEP 1 OF'));
+    bench.input.write('d');
+    await bench.ended;
   });
 
   it('is not offered on etcd', () => {

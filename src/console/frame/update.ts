@@ -8,6 +8,7 @@ import { type Message, type Step, takeEffects } from '../state/messages.ts';
 import { addMetricsSample } from '../state/metrics.ts';
 import { reportOutages } from '../state/outage-reports.ts';
 import { overlayOf, registry, viewOf } from '../state/pane.ts';
+import { recordingStart } from '../state/playback.ts';
 import { reportOutcomes } from '../state/prediction-reports.ts';
 import { updatePredictions } from '../state/predictions.ts';
 import { updateRate } from '../state/rate.ts';
@@ -61,6 +62,8 @@ function apply(state: State, message: Message): State {
       return appendOutput(state, message.id, message.lines);
     case 'finished':
       return finishCommand(state, message);
+    case 'recording-start':
+      return recordingStart.set(state, { start: message.start });
     case 'moment':
       return showMoment(state, message);
     case 'theme':

@@ -14,6 +14,7 @@ import type { CommandLineCompletion } from '../../ops/shell/completion.ts';
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import type { Size } from '../drawing/layout.ts';
 import type { Moment, TimeStep } from './recording-navigator.ts';
+import type { RecordingStart } from './recording-start.ts';
 import { slot } from './slot.ts';
 import type { Severity, State } from './state.ts';
 import type { TrafficReport } from './traffic-generator.ts';
@@ -81,6 +82,8 @@ export type Message =
       readonly change: string | null;
       readonly action?: ClusterAction | null;
     })
+  /** The recording has begun, or has dropped its oldest frames. */
+  | { readonly type: 'recording-start'; readonly start: RecordingStart }
   /** `moment` is null if there is none in the direction of `move`. The recording starts at `begins`. */
   | { readonly type: 'moment'; readonly move: TimeStep; readonly moment: Moment | null; readonly begins?: number | null }
   | { readonly type: 'writable'; readonly on: boolean }

@@ -2,7 +2,7 @@
 
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { ClusterRecording, RecordedClusterEvent } from '../../ops/cluster/recording/recording.ts';
-import { CLOCK_TOLERANCE_MS, orderByCause, type TimedEvent, termAt } from '../../ops/explain/causal-order.ts';
+import { orderByCause, type TimedEvent } from '../../ops/explain/causal-order.ts';
 import { type Election, listElections } from '../../ops/explain/elections.ts';
 import { isHealEvent, isVictory } from '../../ops/explain/explanation-context.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
@@ -13,6 +13,7 @@ import {
   showsEvent,
   withFirstEntry,
 } from '../../ops/explain/status-at-step.ts';
+import { isFirstElection, type RecordingStart } from './recording-start.ts';
 
 export interface Point {
   readonly time: number;
@@ -57,16 +58,8 @@ export class RecordedPast {
     return event === null ? undefined : this.events[(this.#counts.get(event) ?? 0) - 1];
   }
 
-  /** A console opens after the first election, but the state before that one is known: all logs were empty. */
-  isFirstElection({ former, events, victory }: Election): boolean {
-    if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0) return false;
-    const { nodes, faults } = this.recordedAt(this.#recording.frameAt(0));
-    const hasRun = nodes.every(
-      ({ status }) =>
-        status?.term === victory.raft.term &&
-        (status.wallTime ?? 0) - (status.uptimeMs ?? 0) <= victory.time + CLOCK_TOLERANCE_MS,
-    );
-    return hasRun && faults.length === 0;
+  get start(): RecordingStart {
+    return { time: this.#recording.span?.from ?? 0, status: this.recordedAt(this.#recording.frameAt(0)) };
   }
 
   /** The newest frame whose status shows nothing after the point. It is before the first frame if there is none. */
@@ -88,7 +81,7 @@ export class RecordedPast {
     const count = this.countUntil(point);
     const past = this.events.slice(Math.max(0, count - NEAR_EVENTS), count);
     const [first] = this.elections;
-    const isBlank = this.#recording.timeOf(frame) === null && first !== undefined && this.isFirstElection(first);
+    const isBlank = this.#recording.timeOf(frame) === null && first !== undefined && isFirstElection(first, this.start);
     let status = isBlank ? beforeFirstElection(this.recordedAt(frame), point.time) : this.recordedAt(frame);
     // The events of processes and faults are only text, so their effect is read from their own frame.
     for (const { event, frame: own } of isBlank ? [] : past.filter((each) => each.frame > frame)) {
@@ -148,8 +141,10 @@ export class RecordedPast {
   }
 }
 
-const changesNodes = ({ event: { kind, raft, fault } }: PastEvent): boolean =>
-  kind === 'process' || (kind === 'fault' && fault !== null) || (raft !== undefined && kind !== 'log');
+function changesNodes({ event: { kind, raft, fault } }: PastEvent): boolean {
+  if (raft !== undefined) return kind !== 'log' || raft.type === 'truncated';
+  return kind === 'process' || (kind === 'fault' && fault !== null);
+}
 
 const voterOf = ({ raft }: ClusterEvent): string | null => (raft?.type === 'vote-received' ? raft.from : null);
 

@@ -5,11 +5,12 @@ import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluste
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
 import { listVoters } from '../../ops/explain/connectivity.ts';
 import { type ElectionStep, listElectionSteps } from '../../ops/explain/election-steps.ts';
-import type { Election } from '../../ops/explain/elections.ts';
+import { type Election, findResult } from '../../ops/explain/elections.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 import { withoutDuplicateFaults } from './event-runs.ts';
 import { awaitsFirstCommit } from './outage.ts';
 import { NEAR_EVENTS, type Point, RecordedPast } from './recorded-past.ts';
+import { isFirstElection, isPlayable } from './recording-start.ts';
 
 /** `play` goes to the next step of an election, or else to the beginning of the nearest one. */
 export type TimeStep =
@@ -32,6 +33,8 @@ export interface Moment {
   readonly place: { readonly count: number; readonly of: number };
   /** The next events. They are never shown, but say which messages are later than this moment. */
   readonly coming?: readonly ClusterEvent[];
+  /** Whether the recording has an election that can be played, before or after this moment. */
+  readonly canPlay?: boolean;
   /** Present at a step of an election. `steps` ends with that step, and the election has `of` in all. */
   readonly election?: { readonly steps: readonly ElectionStep[]; readonly of: number };
 }
@@ -107,7 +110,7 @@ export class RecordingNavigator {
         return this.#findBeginning(past.elections, isAfter);
       case 'play': {
         if (from.tour !== undefined) return stepBy(from, 1) ?? stepBy(from, -from.tour.index);
-        const playable = past.elections.filter(({ events }) => events.some(({ raft }) => raft?.type === 'election'));
+        const playable = past.elections.filter((election) => isPlayable(election, past.start));
         const earlier = this.#findBeginning(playable.toReversed(), (point) => !isAfter(point));
         const later = this.#findBeginning(playable, isAfter);
         const earlierEnd = earlier?.tour?.stops.at(-1)?.time ?? earlier?.time ?? Number.NEGATIVE_INFINITY;
@@ -124,12 +127,11 @@ export class RecordingNavigator {
   #findBeginning(elections: readonly Election[], isWanted: (point: Point) => boolean): Position | null {
     const past = this.#past;
     for (const election of elections) {
-      const [first, last] = [election.events[0], election.victory ?? election.events.at(-1)].map((event) =>
-        past.find(event ?? null),
-      );
+      const first = past.find(election.events[0] ?? null);
+      const last = past.find(findResult(election));
       // The steps need a status, which takes long to read.
       if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last))) continue;
-      const since = past.isFirstElection(election) ? Number.NEGATIVE_INFINITY : (this.begins ?? 0);
+      const since = isFirstElection(election, past.start) ? Number.NEGATIVE_INFINITY : (this.begins ?? 0);
       if (last.time < since) continue;
       const steps = listElectionSteps(election, listVoters(past.recordedAt(last.frame)).length);
       const stops = steps.flatMap((step): readonly Stop[] => {
@@ -169,6 +171,7 @@ export class RecordingNavigator {
       events: withoutDuplicateFaults(events.slice(0, count)),
       place: { count, of: events.length },
       coming: events.slice(count, count + NEAR_EVENTS),
+      canPlay: past.elections.some((election) => isPlayable(election, past.start)),
       ...(tour && { election: { steps: tour.stops.slice(0, tour.index + 1).map(({ step }) => step), of: tour.stops.length } }),
     };
   }

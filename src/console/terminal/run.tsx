@@ -217,13 +217,25 @@ class Session {
       () => this.#end({ exitCode: 0, reason: '' }),
       (error: unknown) => this.#crash(error),
     );
+    if (this.#replay) this.#reportRecordingStart();
     if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
     if (this.#replay) this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#navigator.go('end') });
     else this.#feed();
   }
 
+  #reportRecordingStart(): void {
+    const time = this.#navigator.begins;
+    if (time === null) return;
+    const status = this.#recording.statusAt(this.#recording.frameAt(0));
+    this.#store.take({ type: 'recording-start', start: { time, status } });
+  }
+
   #feed(): void {
-    const record = this.#recording.append.bind(this.#recording);
+    const record: ClusterRecording['append'] = (...frame) => {
+      const { begins } = this.#navigator;
+      this.#recording.append(...frame);
+      if (this.#navigator.begins !== begins) this.#reportRecordingStart();
+    };
     this.#cleanups.push(
       startFeed(this.#driver, this.#store, this.#timers, () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs), record),
     );

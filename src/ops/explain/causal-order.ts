@@ -8,6 +8,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import { isCandidacy, isRaftEventOfType, isVictory } from './explanation-context.ts';
+import { parseProcessReturn, parseProcessStop } from './node-texts.ts';
 import { endsLeadership } from './why-election.ts';
 
 export interface TimedEvent {
@@ -76,6 +77,7 @@ interface EventIndex {
   readonly predecessors: ReadonlyMap<ClusterEvent, ClusterEvent | undefined>;
   /** Faults, changes of processes and transfers. */
   readonly disruptions: readonly ClusterEvent[];
+  readonly processEventsByNode: EventsBy<NodeId>;
   readonly ballotsByTerm: EventsBy<number>;
   readonly victoriesByTerm: EventsBy<number>;
 }
@@ -83,6 +85,7 @@ interface EventIndex {
 function indexEvents(events: readonly ClusterEvent[]): EventIndex {
   const raftEvents = events.filter(({ raft }) => raft !== undefined);
   const raftEventsByNode = Map.groupBy(raftEvents, ({ node }) => node);
+  const processEvents = events.filter(({ kind }) => kind === 'process');
   const predecessors = new Map<ClusterEvent, ClusterEvent | undefined>();
   for (const ownEvents of raftEventsByNode.values()) {
     for (const [position, event] of ownEvents.entries()) predecessors.set(event, ownEvents[position - 1]);
@@ -91,6 +94,7 @@ function indexEvents(events: readonly ClusterEvent[]): EventIndex {
     raftEventsByNode,
     predecessors,
     disruptions: events.filter(({ kind, raft }) => kind === 'fault' || kind === 'process' || raft?.type === 'transfer'),
+    processEventsByNode: Map.groupBy(processEvents, ({ node }) => node),
     ballotsByTerm: Map.groupBy(raftEvents.filter(isBallot), termAt),
     victoriesByTerm: Map.groupBy(raftEvents.filter(isVictory), termAt),
   };
@@ -108,15 +112,48 @@ function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEve
   const causes = [
     index.predecessors.get(event),
     findLoss(index.disruptions, event),
+    findLateReturn(index, event.node, event.time),
+    event.raft.type === 'vote-received' ? findLateReturn(index, event.raft.from, event.time) : null,
+    findVictoryBeforeRefusal(index, event),
     ...(isVictory(event) ? listBallotsBefore(index, event) : [findCauseInOtherNode(index, event)]),
   ];
   return causes.filter((cause) => cause != null);
 }
 
-/** The ballots of the winner's rivals also come before its victory, so that the contest is shown before its result. */
+/** A node can act before this program notices that it is back. Returns the event that reports its return in that case. */
+function findLateReturn(index: EventIndex, node: NodeId | null, actedAt: number): ClusterEvent | null {
+  const changes = index.processEventsByNode.get(node) ?? [];
+  const previous = changes.findLast(({ time }) => time < actedAt);
+  const next = changes.find(({ time }) => time >= actedAt);
+  if (previous === undefined || next === undefined) return null;
+  if (parseProcessStop(previous) === null || parseProcessReturn(next) === null) return null;
+  // What happens closer to the stop may be the last work of the old process.
+  const maxDelayMs = Math.min(CLOCK_TOLERANCE_MS, actedAt - previous.time);
+  return next.time - actedAt <= maxDelayMs ? next : null;
+}
+
+/** A voter that refuses a candidate because it has a leader usually means the rival that has just won that term. */
+function findVictoryBeforeRefusal(index: EventIndex, event: ClusterEvent): ClusterEvent | null {
+  if (event.raft?.type !== 'vote-received' || event.raft.refusal !== 'leader-is-alive') return null;
+  const victory = index.victoriesByTerm.get(termAt(event))?.[0];
+  if (victory === undefined || victory.node === event.node) return null;
+  return victory.time <= event.time + CLOCK_TOLERANCE_MS ? victory : null;
+}
+
+/**
+ * The ballots of the winner's rivals also come before its victory, so that the contest is shown before its result. That ends for a
+ * rival as soon as it is refused because of this victory.
+ */
 function listBallotsBefore(index: EventIndex, victory: ClusterEvent): readonly ClusterEvent[] {
   const ballots = index.ballotsByTerm.get(termAt(victory)) ?? [];
-  return ballots.filter(({ time }) => time <= victory.time + CLOCK_TOLERANCE_MS);
+  const refusedRivals = new Set<NodeId | null>();
+  const earlier: ClusterEvent[] = [];
+  for (const ballot of ballots) {
+    if (ballot.time > victory.time + CLOCK_TOLERANCE_MS) break;
+    if (findVictoryBeforeRefusal(index, ballot) === victory) refusedRivals.add(ballot.node);
+    if (!refusedRivals.has(ballot.node)) earlier.push(ballot);
+  }
+  return earlier;
 }
 
 function findCauseInOtherNode(index: EventIndex, event: ClusterEvent): ClusterEvent | undefined {

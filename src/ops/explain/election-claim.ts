@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
 import type { Leadership } from './elections.ts';
-import type { ProcessStop } from './node-texts.ts';
+import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 /** The votes or pre-votes that have reached a candidate. More may have been cast. */
 export interface Tally {
@@ -14,6 +14,9 @@ export interface Tally {
   /** The candidate itself is not listed. */
   readonly supporters: readonly NodeId[];
 }
+
+/** A candidate also has its own vote. */
+export const countVotes = ({ supporters }: Tally): number => supporters.length + 1;
 
 /** A voter's answer to a candidate. */
 interface Answer {
@@ -29,12 +32,15 @@ export type PreVoteCause =
 export type DefeatCause =
   | { readonly kind: 'refused'; readonly voters: readonly NodeId[] }
   | { readonly kind: 'rival-won'; readonly winner: NodeId }
+  | { readonly kind: 'timeout' }
   | { readonly kind: 'other'; readonly reason: string };
 
 interface ClaimFields {
   fault: { command: string; former: Leadership | null };
   transfer: { leader: NodeId; successor: NodeId };
   'leader-stop': { leader: NodeId; how: ProcessStop };
+  stop: { node: NodeId; how: ProcessStop };
+  return: { node: NodeId; how: ProcessReturn };
   'connection-closed': { nodes: readonly NodeId[] };
   'step-down': { leader: NodeId; reason: string };
   'pre-vote-request': { candidate: NodeId; cause: PreVoteCause };
@@ -42,10 +48,11 @@ interface ClaimFields {
   'failed-pre-vote': Tally;
   /** The supporters are those of the pre-vote. */
   candidacy: Tally;
-  /** The tally includes this vote. */
-  vote: Answer & Tally;
+  /** The tally includes this vote. A vote can still arrive after its voter has stopped. */
+  vote: Answer & Tally & { hasVoterStopped: boolean };
   /** `votedFor` is null if the vote of the refusing node is unknown. */
   refusal: Answer & { isPreVote: boolean; rule: VoteRefusalReason | null; votedFor: NodeId | null };
+  /** `isSplit` is set only if it is certain that no candidate can have a majority. */
   'failed-term': { term: number; tallies: readonly Tally[]; isSplit: boolean; nextCandidate: NodeId };
   'no-majority': { candidates: readonly NodeId[]; attempts: number };
   /** A node gives up its pre-vote, because another node has started that term. */

@@ -4,6 +4,7 @@ import { majority } from '../../base/majority.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
 import type { Election } from './elections.ts';
 import { type ClusterEventOfRaftType, isCandidacy, isRaftEventOfType } from './explanation-context.ts';
+import { type ProcessStop, parseProcessStop } from './node-texts.ts';
 
 /** A node asks for pre-votes or votes. */
 export type Request = ClusterEventOfRaftType<'election'>;
@@ -13,22 +14,29 @@ export type RoleChange = ClusterEventOfRaftType<'role'>;
 
 export class ElectionRecord {
   readonly election: Election;
+  readonly voterCount: number;
   readonly quorum: number;
+  /** The requests before the victory. */
   readonly requests: readonly Request[];
   /** The requests for votes, without those for pre-votes. */
   readonly candidacies: readonly Request[];
   readonly replies: readonly Reply[];
   readonly roleChanges: readonly RoleChange[];
+  readonly #processEvents: readonly ClusterEvent[];
   readonly #positions: ReadonlyMap<ClusterEvent, number>;
 
   constructor(election: Election, voterCount: number) {
     const { events } = election;
     this.election = election;
+    this.voterCount = voterCount;
     this.quorum = majority(voterCount);
     this.#positions = new Map(events.map((event, position) => [event, position]));
-    this.requests = events.filter((event) => isRaftEventOfType(event, 'election'));
+    this.requests = events
+      .filter((event) => isRaftEventOfType(event, 'election'))
+      .filter((event) => this.isBefore(event, election.victory));
     this.candidacies = this.requests.filter(isCandidacy);
     this.replies = events.filter((event) => isRaftEventOfType(event, 'vote-received'));
+    this.#processEvents = events.filter(({ kind }) => kind === 'process');
     this.roleChanges = events.filter((event) => isRaftEventOfType(event, 'role'));
   }
 
@@ -63,6 +71,29 @@ export class ElectionRecord {
       if (raft.granted && !raft.preVote) votes.set(raft.from, node);
     }
     return votes;
+  }
+
+  /** How a node has stopped during the election, if it has not returned before `end`. */
+  findStop(node: NodeId, end: ClusterEvent): ProcessStop | null {
+    const newest = this.#processEvents.findLast((event) => event.node === node && this.isBefore(event, end));
+    return newest === undefined ? null : parseProcessStop(newest);
+  }
+
+  /** The nodes whose processes do not run at any time between two events. An unreachable node may still run. */
+  listAbsentNodes(start: ClusterEvent, end: ClusterEvent): readonly NodeId[] {
+    const known = this.#processEvents.filter((event) => this.isBefore(event, end));
+    const newestByNode = new Map(known.map((event) => [event.node, event]));
+    return [...newestByNode.values()].flatMap((event) => {
+      const stop = parseProcessStop(event);
+      const isAbsent = stop !== null && stop !== 'unreachable' && this.isBefore(event, start);
+      return isAbsent && event.node !== null ? [event.node] : [];
+    });
+  }
+
+  /** Whether a node is the former leader, asks for votes, or answers. */
+  takesPart(node: NodeId): boolean {
+    if (node === this.election.former?.leader) return true;
+    return this.requests.some((request) => request.node === node) || this.replies.some(({ raft }) => raft.from === node);
   }
 
   #positionOf(event: ClusterEvent): number {

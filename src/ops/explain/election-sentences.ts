@@ -3,8 +3,8 @@ import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
-import type { Claim, ClaimKind, PreVoteCause, Tally } from './election-claim.ts';
-import type { ProcessStop } from './node-texts.ts';
+import { type Claim, type ClaimKind, countVotes, type PreVoteCause, type Tally } from './election-claim.ts';
+import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 export interface StepDescription {
   /** How a diagram draws the step. */
@@ -41,6 +41,12 @@ const STOP_VERBS: Readonly<Record<ProcessStop, string>> = {
   ended: 'stops',
 };
 
+const RETURN_CLAUSES: Readonly<Record<ProcessReturn, string>> = {
+  started: 'its process starts again, as a follower',
+  resumed: 'its process continues where it was paused',
+  connected: 'it answers again',
+};
+
 const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context: Context) => StepDescription } = {
   fault: ({ command, former }) => ({
     type: 'note',
@@ -62,6 +68,18 @@ const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context
     nodes: [leader],
     label: `the leader ${leader} ${STOP_VERBS[how]}`,
     text: `The leader ${leader} ${STOP_VERBS[how]}, so its heartbeats stop.`,
+  }),
+  stop: ({ node, how }) => ({
+    type: 'loss',
+    nodes: [node],
+    label: `${node} ${STOP_VERBS[how]}`,
+    text: `${node} ${STOP_VERBS[how]}.`,
+  }),
+  return: ({ node, how }) => ({
+    type: 'note',
+    nodes: [node],
+    label: `${node} is back`,
+    text: `${node} is back: ${RETURN_CLAUSES[how]}.`,
   }),
   'connection-closed': ({ nodes }) => ({
     type: 'note',
@@ -143,9 +161,6 @@ const list = (nodes: readonly string[]): string => joinWithConjunction(nodes.toS
 /** The subject and the verb in the right number: `n1 follows`, `n1 and n2 follow`. */
 const withVerb = (nodes: readonly string[], verb: string): string => `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
 
-/** A candidate also has its own vote. */
-const countVotes = ({ supporters }: Tally): number => supporters.length + 1;
-
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
   if (parseElectionReason(reason).kind === 'majority-silent') return 'it no longer hears a majority';
   return formatElectionReason(reason, leader);
@@ -186,22 +201,32 @@ function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string
   const rule = `it has not voted in term ${term} yet, and its own log is not newer`;
   const share = countVotes(claim) < quorum ? `${countVotes(claim)} of the ${quorum}` : `the ${quorum}`;
   const result = `${candidate} has ${share} votes that it needs`;
+  if (claim.hasVoterStopped) return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
+  if (hasStatedVotingRule(earlier.at(-1))) return `${vote} by the same rule, so ${result}.`;
   const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
-  if (isFirstVote) return `${vote}: ${rule}.`;
-  return `${vote} by the same rule, so ${result}.`;
+  return isFirstVote ? `${vote}: ${rule}.` : `${vote}: ${rule}. Now ${result}.`;
 }
 
-function describeRefusal(claim: Claim<'refusal'>): StepDescription {
+function hasStatedVotingRule(claim: Claim | undefined): boolean {
+  return claim?.kind === 'vote' && !claim.hasVoterStopped;
+}
+
+function describeRefusal(claim: Claim<'refusal'>, context: Context): StepDescription {
   const { voter, candidate, isPreVote, rule } = claim;
   return {
     type: 'reply',
     nodes: [voter, candidate],
     label: `${voter} refuses ${candidate}: ${(rule && REFUSAL_RULES[rule])?.label ?? 'no reason'}`,
-    text: `${voter} ${isPreVote ? 'would not vote for' : 'refuses'} ${candidate}: ${explainRefusal(claim)}.`,
+    text: `${voter} ${isPreVote ? 'would not vote for' : 'refuses'} ${candidate}: ${explainRefusal(claim, context)}.`,
   };
 }
 
-function explainRefusal({ voter, rule, votedFor }: Claim<'refusal'>): string {
+function explainRefusal({ voter, rule, votedFor, isPreVote }: Claim<'refusal'>, { earlier }: Context): string {
+  const winner = earlier.find((claim) => claim.kind === 'victory')?.candidate;
+  if (rule === 'leader-is-alive' && winner !== undefined)
+    return `${voter === winner ? 'it is the leader' : 'it already has a leader'}, and a working leader is not replaced`;
+  // A candidate counts only answers from its own term, so the voter cannot be in a newer one.
+  if (rule === 'older-term' && !isPreVote) return 'it answers a late request from an earlier term, which is out of date';
   if (rule === 'already-voted' && votedFor !== null)
     return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
   return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
@@ -211,12 +236,13 @@ function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): S
   const { term, tallies, isSplit, nextCandidate } = claim;
   const candidates = tallies.map(({ candidate }) => candidate);
   const counts = joinWithConjunction(tallies.map((tally) => `${tally.candidate} has ${countVotes(tally)}`));
-  const cause = isSplit ? `The votes of term ${term} are split` : `Term ${term} has no winner yet`;
+  const cause = isSplit ? `The votes of term ${term} are split` : `Too few votes of term ${term} have arrived in time`;
+  const nextMove = candidates.includes(nextCandidate) ? 'tries again' : 'tries next';
   return {
     type: 'note',
     nodes: [...new Set([nextCandidate, ...candidates])],
     label: `no winner in term ${term}`,
-    text: `${cause}: ${counts} of the ${quorum} votes needed, so ${nextCandidate} tries again.`,
+    text: `${cause}: ${counts} of the ${quorum} votes needed, so ${nextCandidate} ${nextMove}.`,
   };
 }
 
@@ -227,6 +253,8 @@ function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {
       return `${withVerb(cause.voters, 'refuse')} it, so it cannot get the ${quorum} votes that it needs`;
     case 'rival-won':
       return `it has only ${countVotes(claim)} of the ${quorum} votes that it needs when it learns that ${cause.winner} has won`;
+    case 'timeout':
+      return `it has only ${countVotes(claim)} of the ${quorum} votes that it needs when its election times out`;
     case 'other':
       return formatElectionReason(cause.reason, candidate);
   }

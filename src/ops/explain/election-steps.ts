@@ -5,11 +5,11 @@
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss, parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
-import type { Claim, DefeatCause, PreVoteCause, Tally } from './election-claim.ts';
+import { type Claim, countVotes, type DefeatCause, type PreVoteCause, type Tally } from './election-claim.ts';
 import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
 import { describeClaim, type StepDescription } from './election-sentences.ts';
-import { type Election, listElections } from './elections.ts';
-import { parseProcessStop } from './node-texts.ts';
+import { type Election, findResult, listElections } from './elections.ts';
+import { parseProcessReturn, parseProcessStop } from './node-texts.ts';
 
 interface Step {
   /** Null for the first commit, which no event reports. */
@@ -22,6 +22,7 @@ export type ElectionStep = Step & StepDescription;
 /** If several of these pick the same event, the first one describes it. */
 const STEP_FINDERS: readonly ((record: ElectionRecord) => readonly Step[])[] = [
   findCause,
+  findProcessChanges,
   findClosedConnections,
   findStepDown,
   findFailedTerms,
@@ -77,6 +78,28 @@ function findCause({ election: { loss, former } }: ElectionRecord): readonly Ste
   return [{ event: loss, claim: { kind: 'leader-stop', leader: node, how: parseProcessStop(loss) ?? 'ended' } }];
 }
 
+/** The nodes that stop or return during the election. */
+function findProcessChanges(record: ElectionRecord): readonly Step[] {
+  const result = findResult(record.election);
+  return record.election.events.flatMap((event) => {
+    const claim = record.isBefore(event, result) ? claimProcessChange(record, event) : null;
+    return claim === null ? [] : [{ event, claim }];
+  });
+}
+
+function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim | null {
+  const { node } = event;
+  if (node === null) return null;
+  const stop = parseProcessStop(event);
+  if (stop !== null) return { kind: 'stop', node, how: stop };
+  const how = parseProcessReturn(event);
+  if (how === null) return null;
+  const hasStoppedMeanwhile = record.findStop(node, event) !== null;
+  // The first start of a cluster is not a return, and neither is the first connection of this program.
+  const hadStoppedEarlier = record.election.former !== null && how !== 'connected' && record.takesPart(node);
+  return hasStoppedMeanwhile || hadStoppedEarlier ? { kind: 'return', node, how } : null;
+}
+
 /** One step stands for all nodes that notice the closed connection before any of them campaigns. */
 function findClosedConnections(record: ElectionRecord): readonly Step[] {
   const reports = record.roleChanges
@@ -92,10 +115,16 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
   const { former } = record.election;
   const event = record.roleChanges.find(({ node, raft }) => node === former?.leader && raft.term === former.term);
   if (event === undefined || !record.isBefore(event, record.candidacies[0])) return [];
+  // A leader that has restarted, or that has campaigned since, is not the leader any longer.
+  const earlier = record.listEventsOf(event.node, event);
+  if (earlier.some((each) => parseProcessReturn(each) === 'started' || each.raft?.type === 'election')) return [];
   return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
 }
 
-/** A term has failed when a node asks for a later one. Of many such terms, the first and the last are shown. */
+/**
+ * A term has failed if a node asks for a later one while no candidate has a majority. Of many such terms, the first and the last
+ * are shown.
+ */
 function findFailedTerms(record: ElectionRecord): readonly Step[] {
   const terms = new Set(record.candidacies.map(({ raft }) => raft.term));
   const failures = [...terms].flatMap((term) => {
@@ -104,14 +133,28 @@ function findFailedTerms(record: ElectionRecord): readonly Step[] {
   });
   return failures
     .filter((_, index) => index === 0 || index === failures.length - 1)
-    .map(({ term, retry }) => ({ event: retry, claim: claimFailedTerm(record, term, retry) }));
+    .map(({ term, retry }) => ({ event: retry, claim: claimFailedTerm(record, term, retry) }))
+    .filter(({ claim }) => claim.tallies.every((tally) => countVotes(tally) < record.quorum));
 }
 
-function claimFailedTerm(record: ElectionRecord, term: number, retry: Request): Claim {
+function claimFailedTerm(record: ElectionRecord, term: number, retry: Request): Claim<'failed-term'> {
   const candidacies = record.candidacies.filter((event) => event.raft.term === term && record.isBefore(event, retry));
   const tallies = candidacies.map((candidacy) => countUntil(record, candidacy, retry));
-  const isSplit = tallies.length > 1;
+  const isSplit = candidacies.length > 1 && candidacies.every((candidacy) => !mayHaveMajority(record, candidacy, retry));
   return { kind: 'failed-term', term, tallies, isSplit, nextCandidate: retry.node };
+}
+
+/** A vote may be cast although its answer never arrives, so every voter counts unless it is known not to have chosen this node. */
+function mayHaveMajority(record: ElectionRecord, candidacy: Request, end: ClusterEvent): boolean {
+  const knownVotes = [...record.findKnownVotes(candidacy.raft.term, end)];
+  const refusals = record.listReplies(candidacy.node, end).filter(({ raft }) => raft.refusal === 'already-voted');
+  const lostVoters = new Set([
+    ...knownVotes.flatMap(([voter, chosen]) => (chosen === candidacy.node ? [] : [voter])),
+    ...refusals.map(({ raft }) => raft.from),
+    // A node that takes no part may be a learner.
+    ...record.listAbsentNodes(candidacy, end).filter((node) => record.takesPart(node)),
+  ]);
+  return record.voterCount - lostVoters.size >= record.quorum;
 }
 
 /** If the first pre-vote finds no majority, one granted answer is shown, and then the next attempt. */
@@ -120,7 +163,7 @@ function findFailedPreVote(record: ElectionRecord): readonly Step[] {
   if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term) return [];
   const failure: Step = { event: second, claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) } };
   const reply = record.listReplies(first.node, second).find(({ raft }) => raft.granted);
-  if (reply === undefined) return [failure];
+  if (reply === undefined || hasVoterStopped(record, reply)) return [failure];
   const claim: Claim = { kind: 'pre-vote', voter: reply.raft.from, candidate: reply.node, term: reply.raft.term };
   return [{ event: reply, claim }, failure];
 }
@@ -131,7 +174,7 @@ function findLastingFailure(record: ElectionRecord): readonly Step[] {
   const [, secondAttempt] = listRequestsOfFirstNode(record);
   const event = requests.at(-1);
   if (election.victory !== null || event === undefined || !secondAttempt?.raft.preVote) return [];
-  const candidates = listNodes(requests);
+  const candidates = listNodes(requests).filter((node) => node === event.node || record.findStop(node, event) === null);
   return [{ event, claim: { kind: 'no-majority', candidates, attempts: requests.length } }];
 }
 
@@ -162,7 +205,9 @@ function keepShownTerms<Event extends Request | Reply>(record: ElectionRecord, e
 
 function findCandidacies(record: ElectionRecord): readonly Step[] {
   return keepShownTerms(record, record.candidacies).map((event) => {
-    const supporters = record.listSupporters(event.node, event);
+    // A transfer of leadership needs no pre-vote.
+    const isTransfer = parseElectionReason(event.raft.reason).kind === 'transfer';
+    const supporters = isTransfer ? [] : record.listSupporters(event.node, event);
     return { event, claim: { kind: 'candidacy', candidate: event.node, term: event.raft.term, supporters } };
   });
 }
@@ -172,14 +217,21 @@ function findVotes(record: ElectionRecord): readonly Step[] {
   return keepShownTerms(record, votes).map((event) => {
     const { from: voter, term } = event.raft;
     const supporters = [...record.listSupporters(event.node, event), voter];
-    return { event, claim: { kind: 'vote', voter, candidate: event.node, term, supporters } };
+    const tally = { candidate: event.node, term, supporters };
+    return { event, claim: { kind: 'vote', voter, ...tally, hasVoterStopped: hasVoterStopped(record, event) } };
   });
+}
+
+/** A node that only this program cannot reach may still vote. */
+function hasVoterStopped(record: ElectionRecord, reply: Reply): boolean {
+  const stop = record.findStop(reply.raft.from, reply);
+  return stop !== null && stop !== 'unreachable';
 }
 
 /** Each rule is shown once for all pre-votes, and once for the votes of a term. */
 function findRefusals(record: ElectionRecord): readonly Step[] {
-  const refusals = record.replies.filter(({ raft }) => !raft.granted);
-  const ofPreVotes = refusals.filter(({ raft }) => raft.preVote);
+  const refusals = record.replies.filter((reply) => !reply.raft.granted && !hasVoterStopped(record, reply));
+  const ofPreVotes = refusals.filter((reply) => reply.raft.preVote && record.isBefore(reply, record.election.victory));
   const ofVotes = keepShownTerms(record, refusals).filter(({ raft }) => !raft.preVote);
   const groups = [
     ...Map.groupBy(ofPreVotes, ({ raft }) => raft.refusal).values(),
@@ -209,8 +261,15 @@ function findEndOfCampaign(record: ElectionRecord, request: Request): readonly S
   const { term, preVote } = request.raft;
   const event = record.roleChanges.find((each) => each.node === request.node && record.isBefore(request, each));
   if (event?.raft.term !== term) return [];
+  const between = record.listEventsOf(request.node, event).filter((each) => record.isBefore(request, each));
+  // A node that has stopped in between has a step that says so.
+  if (between.some(({ kind }) => kind === 'process')) return [];
   if (preVote) return [{ event, claim: { kind: 'withdrawal', candidate: request.node, term } }];
-  return [{ event, claim: { kind: 'defeat', ...countUntil(record, request, event), cause: classifyDefeat(event) } }];
+  // A rival that has not heard of the victory asks for pre-votes again. The answers to that are not votes of this term.
+  const retry = between.find(({ raft }) => raft?.type === 'election');
+  const cause: DefeatCause = retry === undefined ? classifyDefeat(event) : { kind: 'timeout' };
+  const end = retry ?? event;
+  return [{ event: end, claim: { kind: 'defeat', ...countUntil(record, request, end), cause } }];
 }
 
 function classifyDefeat({ raft }: RoleChange): DefeatCause {

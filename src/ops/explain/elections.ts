@@ -23,7 +23,7 @@ export interface Election {
   readonly former: Leadership | null;
   /** The fault, the end of a process or the transfer that caused the election; null if none is recorded. */
   readonly loss: ClusterEvent | null;
-  /** The events of roles and votes, from the loss of the leader to the last node that follows the winner. */
+  /** The events of roles, votes and processes, from the loss of the leader to the last node that follows the winner. */
   readonly events: readonly ClusterEvent[];
   /** Null while the election still fails. */
   readonly victory: Victory | null;
@@ -57,6 +57,11 @@ export function listElections(events: readonly ClusterEvent[]): readonly Electio
   }
   const undecided = findUndecidedElection(sinceLastVictory, former);
   return undecided === null ? elections : [...elections, undecided];
+}
+
+/** The victory, or else the last attempt. */
+export function findResult({ victory, events }: Election): ClusterEvent | null {
+  return victory ?? events.findLast(({ raft }) => raft !== undefined) ?? null;
 }
 
 /** Followers name their leader too, so a leader is known even if its victory is not recorded. */
@@ -93,7 +98,8 @@ function findContest(events: readonly ClusterEvent[], contenders: readonly NodeI
   const sinceOpening = events.slice(events.indexOf(opening));
   const relevantPeriods = periods.filter((period) => belongsToContest(period, sinceOpening));
   const raftEvents = new Set(relevantPeriods.flatMap((period) => period.events));
-  return { loss, events: sinceOpening.filter((event) => event === loss || raftEvents.has(event)) };
+  const isPart = (event: ClusterEvent): boolean => event === loss || event.kind === 'process' || raftEvents.has(event);
+  return { loss, events: sinceOpening.filter(isPart) };
 }
 
 /** Returns one period for each node that is without a leader at the end of `events`, in the order in which they began. */
@@ -123,13 +129,11 @@ function belongsToContest(period: LeaderlessPeriod, sinceOpening: readonly Clust
   return sinceOpening.includes(period.firstEvent) || period.events.some(isCandidacy);
 }
 
-/** The role changes with which the other nodes accept a victory. */
+/** What the other nodes report in the winner's term: rivals get their last answers and give up, and all follow the winner. */
 function listAftermath(victory: Victory, laterEvents: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const end = laterEvents.findIndex((event) => endsAftermath(event, victory));
   const soonAfter = end < 0 ? laterEvents : laterEvents.slice(0, end);
-  return soonAfter.filter(
-    (event) => isRaftEventOfType(event, 'role') && event.node !== victory.node && termAt(event) === victory.raft.term,
-  );
+  return soonAfter.filter((event) => event.node !== victory.node && termAt(event) === victory.raft.term);
 }
 
 /** What happens much later, after another victory or after a new fault has another cause. */

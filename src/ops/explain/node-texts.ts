@@ -72,6 +72,14 @@ export function parseProcessStop({ kind, severity, text }: ClusterEvent): Proces
   return text === 'not reachable' ? 'unreachable' : 'ended';
 }
 
+export type ProcessReturn = 'started' | 'resumed' | 'connected';
+
+/** How a node has come back, according to an event of its process; null for any other event. */
+export function parseProcessReturn({ kind, text }: ClusterEvent): ProcessReturn | null {
+  if (kind !== 'process') return null;
+  return (['started', 'resumed', 'connected'] as const).find((word) => text.startsWith(word)) ?? null;
+}
+
 export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
 
 export interface LoggedCommands {

@@ -1,17 +1,17 @@
 /**
  * A whole election fits between two statuses. This file takes a status forward by the Raft events that came after it. What no event
- * reports, such as the end of a log or the commit index, stays as it was.
+ * reports, such as new entries or the commit index, stays as it was.
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
-import type { MemberStatus } from '../../store/replica/status.ts';
+import { isPeerSilent, type MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
 import { leaderOf, termOf } from '../cluster/watch/status-store.ts';
 import { isCandidacy, isVictory } from './explanation-context.ts';
 
 type VoteReceived = RaftEvent & { readonly type: 'vote-received' };
 
-/** Says whether a node's status is older than one of its own events. */
+/** Says whether a node's status is older than an event. */
 type IsNew = (event: ClusterEvent, status: MemberStatus) => boolean;
 
 export function applyRaftEvents(cluster: ClusterStatus, events: readonly ClusterEvent[], isNew: IsNew): ClusterStatus {
@@ -23,7 +23,11 @@ export function applyRaftEvents(cluster: ClusterStatus, events: readonly Cluster
 function advanceNode(node: ObservedNode, events: readonly ClusterEvent[], isNew: IsNew): ObservedNode {
   const recorded = node.status;
   if (recorded === null) return node;
-  const status = advanceRole(recorded, events, isNew);
+  let status = advanceRole(recorded, events, isNew);
+  for (const event of events.filter((each) => isNew(each, recorded))) {
+    status = applyTruncation(status, event);
+    status = applyContact(status, event);
+  }
   if (status === recorded) return node;
   return hasJustWon(recorded, status) ? { ...node, status, hasJustWon: true } : { ...node, status };
 }
@@ -82,6 +86,31 @@ function applyOwnReply(own: MemberStatus, candidate: NodeId, raft: VoteReceived)
   if (raft.preVote || !hasAdoptedTerm) return own;
   const entered = raft.term > own.term ? enter(own, 'follower', raft.term, null) : own;
   return raft.granted && raft.term === entered.term ? { ...entered, votedFor: candidate } : entered;
+}
+
+/** Removes the entries that the node has deleted. Their replacements are known only from its next status. */
+function applyTruncation(own: MemberStatus, { node, raft, time }: ClusterEvent): MemberStatus {
+  if (node !== own.id || raft?.type !== 'truncated' || own.lastIndex < raft.from) return own;
+  const isTakenLater = own.wallTime !== undefined && own.wallTime > time;
+  const hasReplacements = own.commitIndex >= raft.from || own.lastTerm === own.term;
+  if (isTakenLater || hasReplacements) return own;
+  const lastIndex = asLogIndex(raft.from - 1);
+  const first = asLogIndex(Math.min(own.tail.first, raft.from));
+  const terms = own.tail.terms.slice(0, raft.from - first);
+  // If the whole tail is deleted, its oldest term is the closest one that is known.
+  const lastTerm = lastIndex === 0 ? 0 : (terms.at(-1) ?? own.tail.terms[0] ?? own.lastTerm);
+  const durableIndex = asLogIndex(Math.min(own.durableIndex, lastIndex));
+  return { ...own, lastIndex, lastTerm: asTerm(lastTerm), durableIndex, tail: { first, terms } };
+}
+
+/** An answer proves that the candidate and the voter are connected, even if one of them was down at the last status. */
+function applyContact(own: MemberStatus, { node, raft }: ClusterEvent): MemberStatus {
+  if (raft?.type !== 'vote-received' || (node !== own.id && raft.from !== own.id)) return own;
+  const peer = node === own.id ? raft.from : node;
+  const broken = own.links.find((link) => link.peer === peer && (!link.connected || isPeerSilent(link)));
+  if (broken === undefined) return own;
+  const working = { ...broken, connected: true, silentMs: 0, failure: undefined, failureKind: undefined };
+  return { ...own, links: own.links.map((link) => (link === broken ? working : link)) };
 }
 
 /** Whether a status was taken after an event. It can be recorded before that event nevertheless. */

@@ -17,7 +17,7 @@ import type { Area } from '../../drawing/layout.ts';
 import { dim, type Row, type Span, type Style, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { memoize } from '../../state/memoize.ts';
-import { findPlayKey } from '../../state/playback.ts';
+import { canPlayLastElection, findPlayKey } from '../../state/playback.ts';
 import { slot } from '../../state/slot.ts';
 import type { State } from '../../state/state.ts';
 import { drawBox, shapesOf } from '../../widgets/box.ts';
@@ -37,7 +37,7 @@ export function drawElectionPanel(state: State, { width, height }: Area, glyphs:
   const { moment, status } = state;
   const steps = moment?.election?.steps ?? findLastSteps(state, listVoters(status).length, findCommittedTerm(status));
   const ids = status.nodes.map(({ id }) => id).join(' ');
-  const key = moment?.election === undefined ? findPlayKey(state) : null;
+  const key = moment?.election === undefined && canPlayLastElection(state) ? findPlayKey(state) : null;
   return drawPanel(state, steps, electionTrace.get(state).rows, ids, key, width, height, glyphs);
 }
 

@@ -5,7 +5,7 @@ import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
-import { countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
+import { computeConnectivity, countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
 import { findHungMajority } from './hung-disks.ts';
@@ -120,11 +120,13 @@ function findSymptom(cluster: ClusterStatus): Symptom | null {
   const reach = maxVotersReachableByLeader(links);
   if (reach + unknown.length < quorum) {
     const running = reporting.filter(({ id }) => voters.includes(id) && links.running.has(id)).length;
+    // Without such a fault, a node may have only just started.
+    const hasCutLinks = computeConnectivity(cluster).cuts.size > 0;
     const wording =
       running >= quorum
         ? writesAre(
             'stopped',
-            `${running} of ${voters.length} nodes run, but ${cluster.faults.length > 0 ? 'links are cut' : 'too few are connected'}`,
+            `${running} of ${voters.length} nodes run, but ${hasCutLinks ? 'links are cut' : 'too few are connected'}`,
           )
         : writesAre('stopped', `${reach} of ${voters.length} nodes connected, ${quorum} needed`);
     const mayBeBack = nodes.filter(({ id, state }) => voters.includes(id) && state !== 'down').length + unknown.length;

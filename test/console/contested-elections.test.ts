@@ -1,0 +1,200 @@
+/** Plays simulated elections with late and lost votes, returning nodes and log conflicts, and compares them with the truth. */
+
+import { describe, expect, it } from 'vitest';
+import type { NodeId } from '../../src/base/brand.ts';
+import { whyWritesStop } from '../../src/console/state/outage.ts';
+import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
+import { toShownStatus } from '../../src/console/state/shown-status.ts';
+import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
+import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
+import { ConsoleSession } from '../support/console-session.ts';
+import { searchSize } from '../support/search-size.ts';
+import { listMoments, WatchedSimulation, type WatchOptions } from '../support/watched-simulation.ts';
+
+interface Case extends WatchOptions {
+  run(simulation: WatchedSimulation, seed: number): Promise<void>;
+  /** Some seed must produce this sentence, or the case tests nothing. */
+  readonly shows: RegExp;
+}
+
+type LinkRule = (from: NodeId, to: NodeId) => string | null;
+
+/** Kills the leader while the other nodes have these links, which are healed after three seconds. */
+async function failOver(simulation: WatchedSimulation, ...rules: LinkRule[]): Promise<void> {
+  const faults: (number | null)[] = [];
+  for (const rule of rules) faults.push(...(await simulation.setLinks(rule)));
+  await simulation.pass(500);
+  await simulation.inject('kill', simulation.firstLeader);
+  await simulation.pass(3_000);
+  for (const fault of faults) await simulation.heal(fault);
+  await simulation.awaitElection();
+}
+
+/** A delay of up to 300 ms that differs from link to link, and from seed to seed. */
+const delayOf = (seed: number, from: NodeId, to: NodeId): number =>
+  1 + (((seed + 3) * Number(from.slice(1) + to.slice(1)) ** 2) % 307);
+
+const slowPreVotes = (): string => '--delay 40ms --only pre-vote-reply';
+
+const withUnevenVotes: Case['run'] = (simulation, seed) =>
+  failOver(simulation, slowPreVotes, (from, to) => `--delay ${delayOf(seed, from, to)}ms --only vote`);
+
+/** Two nodes campaign at once. The requests of the first reach the voters sooner, and the second hears of it late. */
+function withTwoRivals(replyDelayMs: number): Case['run'] {
+  return async (simulation, seed) => {
+    const { env, firstLeader, firstFollowers } = simulation;
+    const rivals = firstFollowers.slice(0, 2);
+    const [first, second] = rivals;
+    await simulation.setLinks((from) => (rivals.includes(from) ? null : '--drop 1 --only pre-vote'));
+    await simulation.setLinks((from) => `--delay ${from === first ? 40 : 100 + 10 * seed}ms --only vote`);
+    await simulation.setLinks((from, to) => (from === first && to === second ? '--delay 700ms' : null));
+    const slowReplies = await simulation.setLinks(() => `--delay ${replyDelayMs}ms --only vote-reply`);
+    // The first attempts after a kill have short timeouts, so the rivals are held back until those are over.
+    const holds = await simulation.setLinks((from) => (rivals.includes(from) ? '--drop 1 --only pre-vote' : null));
+    await simulation.pass(500);
+    await simulation.inject('kill', firstLeader);
+    await simulation.pass(2_000);
+    for (const fault of holds) await simulation.heal(fault);
+    for (const node of rivals) await env.driver.act({ type: 'campaign', node });
+    await simulation.pass(1_500);
+    for (const fault of slowReplies) await simulation.heal(fault);
+    await simulation.awaitElection();
+  };
+}
+
+/** Stops a follower and the leader of three nodes, and brings one of them back. */
+const withReturn =
+  (fault: 'kill' | 'pause', noticeMs: number): Case['run'] =>
+  async (simulation, seed) => {
+    const { firstLeader, firstFollowers } = simulation;
+    const follower = firstFollowers[0] as NodeId;
+    await simulation.pass(500);
+    await simulation.inject('kill', follower);
+    await simulation.pass(500);
+    await simulation.inject(fault, firstLeader);
+    await simulation.pass(4_000);
+    if (seed % 3 === 0) await simulation.bringBack('restart', follower, noticeMs);
+    else await simulation.bringBack(fault === 'kill' ? 'restart' : 'resume', firstLeader, noticeMs);
+    await simulation.awaitElection();
+  };
+
+const CASES: Readonly<Record<string, Case>> = {
+  'late votes': {
+    run: withTwoRivals(1_500),
+    shows: /arrived in time: n\d has 1 and n\d has 1/,
+  },
+  'lost votes': {
+    run: (simulation) => failOver(simulation, slowPreVotes, () => '--drop 0.7 --only vote-reply'),
+    shows: /arrived in time/,
+  },
+  'split votes': { run: (simulation) => failOver(simulation, () => '--delay 60ms'), shows: /are split/ },
+  'requests that arrive after the victory': { run: withTwoRivals(1), shows: /a working leader is not replaced/ },
+  'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
+  'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },
+  'a restart that is noticed late': { nodes: 3, hasLinks: true, run: withReturn('kill', 800), shows: /is back/ },
+  'a resumed node': { nodes: 3, hasLinks: true, run: withReturn('pause', 0), shows: /is back/ },
+  'a voter that is killed while its vote travels': {
+    run: async (simulation) => {
+      await simulation.setLinks(() => '--delay 20ms');
+      await simulation.pass(500);
+      await simulation.inject('kill', simulation.firstLeader);
+      const findVoter = () =>
+        simulation.trace.find((event) => event.type === 'vote-cast' && event.granted && !event.preVote)?.node;
+      for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5) await simulation.env.pass(5);
+      await simulation.env.pass(35);
+      await simulation.inject('kill', findVoter() as NodeId, 35);
+      await simulation.awaitElection();
+    },
+    shows: /sent before it stopped/,
+  },
+};
+
+function* checkStep(simulation: WatchedSimulation, { election, status, wall }: Moment): Generator<string> {
+  const step = election?.steps.at(-1) ?? expect.fail('the moment is not a step');
+  const earlier = election?.steps.slice(0, -1).map(({ claim }) => claim) ?? [];
+  const { recording, trace, truths, truthsByTime } = simulation;
+  const current = step.event === null ? [...truthsByTime].find(([time]) => time >= wall)?.[1] : truths.get(step.event.seq);
+  if (current === undefined || !isTrueClaim(step.claim, { trace, current, initial: recording.statusAt(0) })) yield 'it is false';
+  yield* findContradictions(step, earlier);
+  const header = whyWritesStop(toShownStatus(status, wall)) ?? '';
+  if (header.includes('links are cut')) yield 'no link is cut';
+  if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
+}
+
+it.each(Object.entries(CASES))('tells an election with %s truly', async (_, { run, shows, ...options }) => {
+  const wrong: string[] = [];
+  const sentences: string[] = [];
+  for (let seed = 1; seed <= searchSize(30, 2); seed += 1) {
+    const simulation = await WatchedSimulation.open(seed, options);
+    await run(simulation, seed);
+    for (const moment of listMoments(new RecordingNavigator(simulation.recording), 'play')) {
+      const text = moment.election?.steps.at(-1)?.text ?? '';
+      sentences.push(text);
+      for (const problem of checkStep(simulation, moment)) wrong.push(`seed ${seed}, "${text}": ${problem}`);
+    }
+  }
+  expect(wrong).toEqual([]);
+  expect(sentences.join('\n')).toMatch(shows);
+});
+
+describe('a log conflict', () => {
+  /** Leaves the isolated leader with entries that a newer leader does not have. */
+  async function createConflict(seed: number, entries: number, areEventsLate = false): Promise<WatchedSimulation> {
+    const simulation = await WatchedSimulation.open(seed, { nodes: 3, areEventsLate });
+    const { env, firstLeader } = simulation;
+    await simulation.pass(500);
+    await simulation.inject('isolate', firstLeader);
+    for (let count = 0; count < entries; count += 1) {
+      // The write fails, because its entry is never committed.
+      env
+        .at(firstLeader)('kv.put', { key: 'x', value: 'lost' }, {})
+        .catch(() => {});
+      await env.pass(1);
+    }
+    await simulation.awaitElection();
+    return simulation;
+  }
+
+  it.each([1, 3, 150])('shows %i conflicting entries exactly until the step that deletes them', async (entries) => {
+    for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
+      const simulation = await createConflict(seed, entries, seed % 4 > 1);
+      const logOf = ({ nodes }: ClusterStatus) => nodes.find(({ id }) => id === simulation.firstLeader)?.status;
+      const conflicting = logOf(simulation.env.driver.status());
+      const healedAt = simulation.env.now;
+      await simulation.heal(null);
+      await simulation.pass(2_000);
+      const moments = listMoments(new RecordingNavigator(simulation.recording), 'event-back').filter(
+        ({ wall }) => wall >= healedAt,
+      );
+      const isStored = moments.map(({ events }) => events.every(({ raft }) => raft?.type !== 'truncated'));
+      const isShown = moments.map(
+        ({ status }) => logOf(status)?.lastIndex === conflicting?.lastIndex && logOf(status)?.lastTerm === conflicting?.lastTerm,
+      );
+      expect(new Set(isStored).size).toBe(2);
+      expect(isShown, `seed ${seed}`).toEqual(isStored);
+    }
+  });
+
+  it('keeps the text of a deleted entry for the steps before', async () => {
+    const simulation = await createConflict(2, 1);
+    const { env, recording } = simulation;
+    const session = new ConsoleSession({ size: { columns: 140, rows: 44 } }, env.driver, recording);
+    const refresh = (): Promise<string> =>
+      session.send({
+        type: 'data',
+        status: env.driver.status(),
+        ownsNodes: true,
+        events: [],
+        dropped: 0,
+        now: env.now,
+        wall: env.now,
+      });
+    expect(await refresh()).toContain('x=lost] conflicts');
+    await simulation.heal(null);
+    await simulation.pass(2_000);
+    expect(await refresh()).not.toContain('x=lost');
+    expect(await session.press(',')).toContain('deletes entry');
+    expect(session.text).not.toContain('] conflicts');
+    expect(await session.press(',')).toContain('x=lost] conflicts');
+  });
+});
