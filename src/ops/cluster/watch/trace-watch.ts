@@ -131,14 +131,17 @@ export class TraceWatch implements MessageFeed {
       node.tap?.onFailure('disconnected');
     };
     const wanted = { isDetailed, after: node.newest };
+    // A tap cannot wait for the next status, which drives the other retries.
+    const options = { deadlineMs: SUBSCRIBE_MS, retry: node.tap !== null };
     try {
-      const records = await this.#admin.trace(id, wanted, { onRecords, onEnd }, { deadlineMs: SUBSCRIBE_MS, retry: false });
+      const records = await this.#admin.trace(id, wanted, { onRecords, onEnd }, options);
       this.#setRefusal(id, node, null);
       this.#addToLog(node, { records, omitted: 0 });
     } catch (error) {
       const refusal = error instanceof RpcError ? REFUSALS[error.kind] : undefined;
-      if (refusal === undefined) onEnd();
-      else this.#setRefusal(id, node, refusal);
+      const mayAnotherSucceed = node.pendingRequests > 1;
+      if (refusal !== undefined) this.#setRefusal(id, node, refusal);
+      else if (!mayAnotherSucceed) onEnd();
     }
     node.pendingRequests -= 1;
     if (node.isDetailed !== null) this.#follow();
