@@ -8,7 +8,7 @@ import { toShownStatus } from '../../src/console/state/shown-status.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
 import { ConsoleSession } from '../support/console-session.ts';
-import { searchSize } from '../support/search-size.ts';
+import { searchCases, searchSize } from '../support/search-size.ts';
 import { listMoments, WatchedSimulation, type WatchOptions } from '../support/watched-simulation.ts';
 
 interface Case extends WatchOptions {
@@ -121,7 +121,11 @@ function* checkStep(simulation: WatchedSimulation, { election, status, wall }: M
   if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
 }
 
-it.each(Object.entries(CASES))('tells an election with %s truly', async (_, { run, shows, ...options }) => {
+const QUICK_CASES = ['late votes', 'a restarted node'];
+const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
+const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
+
+it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows, ...options }) => {
   const wrong: string[] = [];
   const sentences: string[] = [];
   for (let seed = 1; seed <= searchSize(30, 2); seed += 1) {
@@ -155,7 +159,7 @@ describe('a log conflict', () => {
     return simulation;
   }
 
-  it.each([1, 3, 150])('shows %i conflicting entries exactly until the step that deletes them', async (entries) => {
+  it.each(searchCases([1, 3, 150], [3]))('shows %i conflicting entries exactly until their deletion', async (entries) => {
     for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
       const simulation = await createConflict(seed, entries, seed % 4 > 1);
       const logOf = ({ nodes }: ClusterStatus) => nodes.find(({ id }) => id === simulation.firstLeader)?.status;
