@@ -3,19 +3,17 @@
  * complete and undamaged.
  */
 
-import { asRevision, asWallClockTime, type NodeId } from '../../base/brand.ts';
+import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
-import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import type { KeyValue } from '../../store/kv/commands.ts';
-import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
+import { type BackupCopy, type BackupSummary, copyIntoBackup } from '../cluster/saving/backup-copy.ts';
+import { describeLostRevision } from '../cluster/saving/revision-reader.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
@@ -24,7 +22,6 @@ import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
 import { describeMisleadingBackupName } from '../transfer/misleading-name.ts';
-import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../transfer/revision-reader.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
@@ -103,15 +100,6 @@ function findSource(driver: ClusterDriver, name: string): NodeId {
 export const staleNotes = ({ mayBeStale }: { readonly mayBeStale: boolean }): readonly string[] =>
   mayBeStale ? [STALE_NOTE] : [];
 
-interface BackupSummary {
-  readonly keys: number;
-  readonly revision: number;
-  /** Wall-clock time of the backup, in milliseconds since 1970. */
-  readonly time: number;
-  readonly keysHash: string;
-  readonly mayBeStale: boolean;
-}
-
 function describeBackup({ keys, revision, time, keysHash }: BackupSummary, where = ''): string {
   return `${formatCountWithNoun(keys, 'key')} at revision ${revision}${where} (taken at ${new Date(time).toISOString()}, hash ${keysHash})`;
 }
@@ -144,16 +132,9 @@ async function verify({ io, globals }: CliCommandInvocation, path: string): Prom
   }
 }
 
-interface BackupWork {
-  readonly kv: KvClient;
-  readonly dialect: ClusterDriver['dialect'];
+interface BackupWork extends BackupCopy {
   readonly snapshots: ClusterDriver['snapshots'];
   readonly target: ExportTarget;
-  /** The store revision to back up; null for the newest. */
-  readonly revision: number | null;
-  /** The node whose own data are saved; null for the cluster's. */
-  readonly from: NodeId | null;
-  readonly signal: AbortSignal;
 }
 
 async function writeBackup(
@@ -164,7 +145,7 @@ async function writeBackup(
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
     const logEnd = work.from === null || work.revision !== null ? null : await awaitLogEnd(work.kv, work.from, work.signal);
-    const made = await copyRevision(work.kv, { ...work, prefix: null }, target, (pages) => writePages(work, pages, progress));
+    const made = await copyIntoBackup(work, (keys, total) => progress.update({ done: keys, total, count: keys, noun: 'keys' }));
     const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io.input);
     await target.finish();
     return { ...made, kept, logEnd };
@@ -186,72 +167,4 @@ async function writeBackup(
   } finally {
     progress.end();
   }
-}
-
-async function readQuota({ kv, from, signal }: BackupWork): Promise<number | undefined> {
-  try {
-    return (await kv.call('node.status', {}, { deadlineMs: PAGE_DEADLINE_MS, signal, ...(from !== null && { node: from }) }))
-      .quotaBytes;
-  } catch (error) {
-    // etcd's quota measures something else.
-    if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return undefined;
-    throw error;
-  }
-}
-
-async function writePages(work: BackupWork, pages: Pages, progress: ProgressBar): Promise<BackupSummary> {
-  const { dialect, target } = work;
-  const mayBeStale = work.from !== null;
-  const quotaBytes = await readQuota(work);
-  const time = asWallClockTime(Date.now());
-  let encoder: BackupEncoder | null = null;
-  let at = 0;
-  let keys = 0;
-  /** The id in the backup of each lease. Hexadecimal ids do not fit, so they are numbered. */
-  const leaseIds = new Map<number, number>();
-  const withSavedLease = (each: KeyValue): KeyValue => {
-    if (each.lease === undefined) return each;
-    const lease = leaseIds.get(each.lease) ?? (dialect?.hasHexLeaseIds ? leaseIds.size + 1 : each.lease);
-    leaseIds.set(each.lease, lease);
-    return lease === each.lease ? each : { ...each, lease };
-  };
-  for await (const page of pages()) {
-    if (encoder === null) {
-      at = page.revision;
-      encoder = new BackupEncoder(asRevision(at), time);
-      await target.write(encoder.begin(quotaBytes, mayBeStale));
-    }
-    const bytes = encoder.add(page.kvs.map(withSavedLease));
-    if (bytes.length > 0) await target.write(bytes);
-    keys += page.kvs.length;
-    progress.update({ done: keys, total: page.count, count: keys, noun: 'keys' });
-  }
-  if (encoder === null) throw new Error('the nodes answered without a page');
-  const { bytes, keysHash } = encoder.end(await readLeaseTtls(work, leaseIds));
-  await target.write(bytes);
-  return { keys, revision: at, time, keysHash, mayBeStale };
-}
-
-/** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
-async function readLeaseTtls(
-  { kv, from, signal }: BackupWork,
-  savedIds: ReadonlyMap<number, number>,
-): Promise<ReadonlyMap<number, number>> {
-  const options = { signal, deadlineMs: PAGE_DEADLINE_MS };
-  const ttlsMs = new Map<number, number>();
-  for (let after = 0, more = savedIds.size > 0; more; ) {
-    const page = await (from === null
-      ? kv.listLeases({ after, ...options })
-      : kv.call('view.leases', { after }, { ...options, node: from }).catch((error: unknown) => {
-          if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
-          throw new Error(`${from} runs an older release, which cannot list its leases without a quorum: upgrade it first`);
-        }));
-    for (const { id, ttlMs } of page.leases) {
-      const saved = savedIds.get(id);
-      if (saved !== undefined) ttlsMs.set(saved, Math.min(ttlMs, LIMITS.maxLeaseTtlMs));
-      after = id;
-    }
-    more = page.more && page.leases.length > 0;
-  }
-  return ttlsMs;
 }

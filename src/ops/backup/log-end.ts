@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { poll } from '../../base/wait.ts';
 import type { KvClient } from '../../client/kv-client.ts';
-import { PAGE_DEADLINE_MS } from '../transfer/revision-reader.ts';
+import { PAGE_DEADLINE_MS } from '../cluster/saving/revision-reader.ts';
 
 const POLL_MS = 100;
 

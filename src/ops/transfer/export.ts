@@ -15,6 +15,7 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
+import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../cluster/saving/revision-reader.ts';
 import { EXPORT_FORMATS } from '../commands/programs/data.ts';
 import { describeWriteError, expandHome } from '../commands/typed-path.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -27,7 +28,6 @@ import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarg
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
 import { describeMisleadingName, keepReplacedFile } from './misleading-name.ts';
-import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from './revision-reader.ts';
 
 const SECRETS_NOTICE = 'It may hold secrets, and Git may not ignore it under that name.';
 

@@ -2,14 +2,13 @@
  * Reads all keys at one revision, for `backup` and `export`. A node keeps a view of the revision. Without a view (etcd, nodes up
  * to release 0.2.0, a node that fails meanwhile), pages come from the history, which heavy writes can outrun.
  */
-import { asRevision, type NodeId, type Revision } from '../../base/brand.ts';
-import { type ErrorKind, RpcError } from '../../base/errors.ts';
-import type { KvClient } from '../../client/kv-client.ts';
-import { readRangePages, retryReadWhenCompacted } from '../../client/range-pages.ts';
-import { decodeWireKeyValues } from '../../client/values.ts';
-import type { RangeResult } from '../../store/kv/commands.ts';
-import type { RpcMethodResult } from '../../store/wire/methods.ts';
-import type { ExportTarget } from './export-target.ts';
+import { asRevision, type NodeId, type Revision } from '../../../base/brand.ts';
+import { type ErrorKind, RpcError } from '../../../base/errors.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
+import { decodeWireKeyValues } from '../../../client/values.ts';
+import type { RangeResult } from '../../../store/kv/commands.ts';
+import type { RpcMethodResult } from '../../../store/wire/methods.ts';
 
 export const PAGE_DEADLINE_MS = 30_000;
 /** The answers of etcd, of an older release, and of a node with too many views. */
@@ -31,7 +30,7 @@ export type Pages = () => AsyncIterable<RangeResult>;
 export async function copyRevision<T>(
   kv: KvClient,
   selection: Selection,
-  target: Pick<ExportTarget, 'restart'>,
+  target: { readonly restart: (() => Promise<void>) | null },
   write: (pages: Pages) => Promise<T>,
 ): Promise<T> {
   const copy = async (attempt: number): Promise<T> => {
