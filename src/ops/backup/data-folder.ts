@@ -7,8 +7,8 @@ import { LIMITS } from '../../base/limits.ts';
 import { smallestKeyAfter } from '../../store/kv/key-order.ts';
 import { rangeQueryOf } from '../../store/kv/range.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
+import { readCondition, replayLog } from '../cluster/recovery/folder-facts.ts';
 import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
-import { readCondition, replayLog } from '../cluster/recovery/survivors.ts';
 
 export const isDataFolder = (path: string): boolean => existsSync(join(path, 'wal'));
 

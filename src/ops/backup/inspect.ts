@@ -6,7 +6,7 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { LogEntry, MembershipConfiguration } from '../../store/raft/stored-state.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
-import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
+import type { DataDirectoryInspection, StartVerdict, StorageDamage } from '../../store/storage/inspection.ts';
 import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
@@ -53,6 +53,7 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
       ? []
       : [['unfinished', `${formatByteSize(data.tornBytes)} of an unfinished write that was never acknowledged`]]),
     ...data.damage.map((damage, i) => [i === 0 ? 'DAMAGE' : '', describeStorageDamage(damage)]),
+    ...(data.damage.length === 0 ? [] : [['start', describeStart(data)]]),
   ];
   const log = newest.map(formatRaftLogRow).map(({ index, term, text }) => [String(index), `term ${term}`, text]);
   return [...alignTextColumns(rows), ...(log.length === 0 ? [] : ['', 'newest entries', ...alignTextColumns(log, [0])])];
@@ -60,6 +61,17 @@ function toLines(data: DataDirectoryInspection, newest: readonly LogEntry[]): re
 
 const describeStorageDamage = ({ file, offset, detail }: StorageDamage): string =>
   `${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}`;
+
+const START_VERDICTS: Readonly<Record<StartVerdict, string>> = {
+  starts: 'The node can start, and this damage costs it no entry.',
+  'lost-entries': 'The node can start only as one of several members, whose leader repairs its log. Otherwise, use recover.',
+  'lost-vote': 'The node cannot start without its last vote. Use refill if the other nodes serve, and recover if they cannot.',
+};
+
+function describeStart({ damage, start }: DataDirectoryInspection): string {
+  const isHarmless = damage.every(({ harmless }) => harmless === true);
+  return isHarmless ? 'The damage is harmless: the node can start, and does not need those bytes.' : START_VERDICTS[start];
+}
 
 function describeFormat({ dir, formatMark: mark }: DataDirectoryInspection): string {
   if (mark === null && /^old-\d{4}-/.test(basename(dir))) return 'unknown, because data that were set aside may lack their mark';
@@ -99,6 +111,7 @@ function toJson(data: DataDirectoryInspection, newest: readonly LogEntry[]): obj
     members: data.configuration,
     tornBytes: data.tornBytes,
     damage: data.damage,
+    start: data.start,
     entries: newest.map(formatRaftLogRow).map(({ commands: _, ...row }) => row),
   };
 }

@@ -3,18 +3,23 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import { listMemberIds } from '../../store/raft/quorum.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
-import { idsOf, losesNothing, type PassedOverDisk, type RecoveryPlan } from '../cluster/recovery/plan.ts';
+import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
+import { type DiskFacts, idsOf, losesNothing, type PassedOverDisk, type RecoveryPlan } from '../cluster/recovery/plan.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
-import type { SurvivingNodeData } from '../cluster/recovery/survivors.ts';
+import { type FolderPlan, listUnreadable } from '../cluster/recovery/survivors.ts';
 
 export function describeDisk({
   id,
   last,
   state,
   problem,
+  unreadable,
 }: Omit<SurvivingNodeData, 'state'> & { readonly state: string }): string {
-  const has = last === null || state === 'empty' ? '' : `, has everything up to entry ${last.index} of term ${last.term}`;
-  return `${id}  ${state}${has}${problem === null ? '' : `: ${problem}`}`;
+  const has =
+    last === null || last.index === 0 || state === 'empty'
+      ? ''
+      : `, has everything up to entry ${last.index} of term ${last.term}`;
+  return `${id}  ${unreadable === true ? 'unreadable' : state}${has}${problem === null ? '' : `: ${problem}`}`;
 }
 
 const WHY_PASSED_OVER: Readonly<Record<PassedOverDisk['reason'], string>> = {
@@ -23,25 +28,44 @@ const WHY_PASSED_OVER: Readonly<Record<PassedOverDisk['reason'], string>> = {
   superseded: 'its last entries were never committed, or are from an older term',
 };
 
+type AnyPlan = RecoveryPlan & Partial<Pick<FolderPlan, 'isJoined' | 'leftBehind' | 'nodes'>>;
+
 /** Says which disk a recovery continues from, and what is lost. */
-export function describeChoice(plan: RecoveryPlan): readonly string[] {
-  const { best, intact, longer } = plan;
+export function describeChoice(plan: AnyPlan): readonly string[] {
+  const { best, isJoined, longer } = plan;
   if (best === null) return [];
-  const { configuration, disk, id, last, lastTime } = best;
+  const { disk, id, last, lastTime } = best;
   const written = lastTime === null ? '' : `, written at ${new Date(lastTime).toISOString()}`;
   const rank = longer.length === 0 ? 'has the most data' : 'has the best log';
-  const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
+  const choice = isJoined === true ? `The log of ${id} can be rebuilt from the intact records` : `${id} ${rank}`;
   const warning = `WARNING: the data of ${id} have diverged from the majority's, so some values may be wrong. No other disk can be used. If you have a backup, consider restoring it instead.`;
   return [
-    `${id} ${rank}: up to entry ${last.index} of term ${last.term}${written}.`,
+    `${choice}: up to entry ${last.index} of term ${last.term}${written}.`,
     ...longer.map(
       (other) =>
         `${other.id} has a longer log, up to entry ${other.lastIndex}. It is not used, because ${WHY_PASSED_OVER[other.reason]}.`,
     ),
     ...(disk === 'diverged' ? [warning] : []),
-    losesNothing(plan)
-      ? 'No acknowledged write is lost.'
-      : `Later entries that only ${joinWithConjunction(lost)} had are lost. Their number is unknown.`,
+    describeLoss(plan, best),
+  ];
+}
+
+/** A joined log never counts as complete, since the end of each damaged log may be gone. */
+function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {
+  const { intact, isJoined = false, leftBehind = 0, nodes = [] } = plan;
+  if (isJoined)
+    return leftBehind === 0 ? 'No later entry was found. If there were any, they are lost.' : 'Later entries are lost.';
+  if (losesNothing(plan)) return 'No acknowledged write is lost.';
+  const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
+  const fate = listUnreadable(nodes).length === 0 ? 'lost' : 'left out';
+  return `Later entries that only ${joinWithConjunction(lost)} had are ${fate}. Their number is unknown.`;
+}
+
+export function warnOfUnreadable({ nodes }: FolderPlan): readonly string[] {
+  const ids = listUnreadable(nodes);
+  if (ids.length === 0) return [];
+  return [
+    `WARNING: the data of ${joinWithConjunction(ids)} cannot be read, but may be intact and newer. They are kept with the old data. To use them, fix that error before you recover.`,
   ];
 }
 

@@ -14,7 +14,8 @@ import { LOG_RECORD_HEADER_BYTES, logRecordEnd, readLogRecordHeader } from '../.
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../store/storage/wal/segment.ts';
 import { NodeStillRunningError, readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 
-const REPLACE_DATA = 'move the data folder aside so that the leader refills the node, or restore a backup';
+const RECOVER = 'run raftkv-tui recover, followed by the folder of node.json unless the cluster is local';
+const REPLACE_DATA = `if the other nodes serve, move the data folder aside so that the leader refills the node; otherwise ${RECOVER}`;
 
 export async function checkStoredData(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const { config, dataDir } = loaded;
@@ -40,10 +41,10 @@ function hasData(dataDir: string): boolean {
   return hasFiles('wal') || hasFiles('snap') || (exists(DISK_FILE) && HARD_STATE_FILE_NAMES.some(exists));
 }
 
-function judge({ hardState, isWhole }: DataDirectoryInspection, isAlone: boolean): Pick<StartProblem, 'level' | 'remedy'> {
-  if (isWhole) return { level: 'note' };
-  if (isAlone) return { level: 'fatal', remedy: 'restore a backup, or start the node once with --accept-data-loss' };
-  if (hardState === null) return { level: 'fatal', remedy: REPLACE_DATA };
+function judge({ start }: DataDirectoryInspection, isAlone: boolean): Pick<StartProblem, 'level' | 'remedy'> {
+  if (start === 'starts') return { level: 'note' };
+  if (isAlone) return { level: 'fatal', remedy: `restore a backup, or ${RECOVER}` };
+  if (start === 'lost-vote') return { level: 'fatal', remedy: REPLACE_DATA };
   return { level: 'warning', remedy: 'start the node while the others serve, so that the leader repairs its log' };
 }
 

@@ -99,12 +99,22 @@ function isMarkWithFlippedBit(bytes: Buffer, format: number): boolean {
   return bytes.length === own.length && isOneBit && others.length === 0;
 }
 
+/** The newest mark fits all data that this release or an older one has stored. */
+export const REWRITE_MARK = `unless a newer release has run on these data, write this line into that file: ${encodeFormatMark(STORED_FORMAT).toString().trim()}`;
+
+export class UnreadableMarkError extends StorageError {
+  constructor(file: string) {
+    const detail = 'this file is damaged, or a newer release has marked these data in a way that this one cannot read';
+    super({ kind: 'version', file, offset: null, detail, nextStep: `Keep the folder, and ${REWRITE_MARK}` });
+  }
+}
+
 /** Returns why this release must not open a directory with this mark; null if it may. */
 export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {
   if (MARKS.some(({ format }) => isMarkWithFlippedBit(bytes, format))) return null;
   const refuse = (detail: string): StorageError => new StorageError({ kind: 'version', file, offset: null, detail });
   const mark = parseMark(bytes);
-  if (mark === null) return refuse('a newer release has marked these data, and this one cannot read the mark');
+  if (mark === null) return new UnreadableMarkError(file);
   if (mark.format <= STORED_FORMAT) return null;
   const writer = mark.release === undefined ? 'a newer release' : `release ${mark.release}`;
   return refuse(`${writer} has stored data of format ${mark.format} here, and this release reads formats up to ${STORED_FORMAT}`);

@@ -1,4 +1,5 @@
 /** Reads everything that a stopped node has on its disk, damage included, and changes nothing. */
+
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
 import { MembershipHistory } from '../raft/log/membership-history.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
@@ -9,12 +10,13 @@ import { createContext, type DirectoryContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
 import { decodeFormatMark, type MarkedFormat } from './format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
-import { planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
+import { needsAllSegments, planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvaged } from './repair.ts';
 import { type Procedure, run, wait } from './sequence.ts';
-import { readSnapshot } from './snapshots/find-snapshots.ts';
+import { loadNewestSnapshot, readSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { stateBytesOf } from './snapshots/history-file.ts';
 import { StorageError } from './storage-error.ts';
+import { chooseSegments } from './wal/read-segments.ts';
 import { lastScannedLogEntryId } from './wal/scan-result.ts';
 import { parseLogSegmentNumber, readLogSegmentOwner, type StorageOwner } from './wal/segment.ts';
 
@@ -23,7 +25,15 @@ export interface StorageDamage {
   /** Offset of the damage in the file, in bytes; null if the whole file is affected. */
   readonly offset: number | null;
   readonly detail: string;
+  /** Present if a start does not need the damaged bytes, so that nothing is lost. */
+  readonly harmless?: true;
 }
+
+/**
+ * What a start makes of a folder. After `lost-entries`, the leader repairs the node's log, so an only member cannot start. After
+ * `lost-vote`, no member can.
+ */
+export type StartVerdict = 'starts' | 'lost-entries' | 'lost-vote';
 
 export interface DataDirectoryInspection {
   readonly dir: string;
@@ -48,7 +58,8 @@ export interface DataDirectoryInspection {
   /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
   readonly tornBytes: number;
   readonly damage: readonly StorageDamage[];
-  /** False if `damage` has cost log entries or the vote. A loss that an earlier start has found shows in `hardState.repairFrom`. */
+  readonly start: StartVerdict;
+  /** False if `damage` has cost log entries or both copies of the vote. A loss that an earlier start has found shows in `hardState.repairFrom`. */
   readonly isWhole: boolean;
 }
 
@@ -61,9 +72,53 @@ function* inspect(disk: Disk, dir: string): Procedure<DataDirectoryInspection> {
   const owner = yield* findOwner(disk, dir);
   const context = createContext(disk, dir, owner, { limits: { segmentBytes: 0 }, tailEntries: Number.MAX_SAFE_INTEGER });
   const found = yield* readDirectory(context);
-  const plan = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
-  if (plan instanceof StorageError) throw plan;
-  return summarize(context, found, plan, yield* checkOlderSnapshots(context, found));
+  const judged = yield* judgeLikeStart(context, found);
+  return summarize(context, found, judged, yield* checkOlderSnapshots(context, found));
+}
+
+/** Loads the snapshot that `inspectDataDirectory` would, without the log. */
+export function loadSnapshotOf(
+  disk: Disk,
+  dir: string,
+  owner: StorageOwner,
+  done: ErrorFirstResultCallback<SnapshotSearchResult>,
+): void {
+  run(loadNewestSnapshot(createContext(withMissingFolders(disk), dir, owner, {})), done);
+}
+
+interface JudgedLog {
+  readonly plan: StorageRecoveryPlan;
+  /** Why a start would refuse the stored vote. */
+  readonly lostVote: StorageError | null;
+  /** Damage in a segment that a start does not read. */
+  readonly skippedDamage: StorageError | null;
+}
+
+/** Checks all segments. If one is damaged, it finds out whether a start would read that one at all. */
+function* judgeLikeStart(context: DirectoryContext, found: DirectoryContents): Procedure<JudgedLog> {
+  const all = judge(context, found);
+  const { damage } = all.plan.scanned;
+  if (damage === null) return all;
+  const startContext = createContext(context.disk, context.dir, context.identity, {});
+  const numbers = found.segments.map(({ segment }) => segment);
+  const { skipped } = yield* chooseSegments(startContext, numbers, all.plan.snapshot?.last.index ?? 0);
+  if (skipped.length === 0) return all;
+  const needed = judge(context, { ...found, skipped, segments: found.segments.slice(skipped.length) });
+  return needsAllSegments(needed.plan) ? all : { ...needed, skippedDamage: damage };
+}
+
+function judge(context: DirectoryContext, found: DirectoryContents): JudgedLog {
+  const asMember = planStorageRecovery(context, found, { alone: false, acceptLoss: false });
+  if (!(asMember instanceof StorageError)) return { plan: asMember, lostVote: null, skippedDamage: null };
+  if (asMember.kind !== 'vote') throw asMember;
+  const withoutVote = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
+  if (withoutVote instanceof StorageError) throw withoutVote;
+  return { plan: withoutVote, lostVote: asMember, skippedDamage: null };
+}
+
+function verdictOf({ plan, lostVote }: JudgedLog): StartVerdict {
+  if (lostVote !== null) return 'lost-vote';
+  return plan.damage === null ? 'starts' : 'lost-entries';
 }
 
 /** Wraps a disk so that a directory that does not exist counts as one without files. */
@@ -88,7 +143,13 @@ function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
     const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
     if (owner !== null) return owner;
   }
-  throw new StorageError({ kind: 'corrupt', file: dir, offset: null, detail: 'no file identifies the node that owns this data' });
+  throw new StorageError({
+    kind: 'corrupt',
+    file: dir,
+    offset: null,
+    detail: 'no file identifies the node that owns this data',
+    nextStep: 'If it has a snapshot in snap/, restore can read that file.',
+  });
 }
 
 type OlderSnapshot = DataDirectoryInspection['snapshots'][number] | StorageDamage;
@@ -109,13 +170,17 @@ function* checkOlderSnapshots(
 
 const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({ file, offset, detail });
 
+const markHarmless = (damage: StorageDamage, isHarmless: boolean): StorageDamage =>
+  isHarmless ? { ...damage, harmless: true } : damage;
+
 function summarize(
   context: DirectoryContext,
   found: DirectoryContents,
-  plan: StorageRecoveryPlan,
+  judged: JudgedLog,
   older: readonly OlderSnapshot[],
 ): DataDirectoryInspection {
   const { dir, identity, snapDir } = context;
+  const { plan, lostVote, skippedDamage } = judged;
   const { newest, names } = found.snapshots;
   const copies = found.copies.map((bytes, i) => copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity));
   const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
@@ -144,12 +209,15 @@ function summarize(
     last,
     commitIndex,
     configuration: configurationOf(newest?.snapshot ?? null, entries),
+    start: verdictOf(judged),
     isWhole: plan.damage === null,
     tornBytes: torn === null || damage !== null ? 0 : torn.to - torn.from,
     damage: [
-      ...copies.flatMap(({ problem }) => (problem === null ? [] : [problem])),
+      ...copies.flatMap(({ problem }) => (problem === null ? [] : [markHarmless(problem, lostVote === null)])),
+      ...(lostVote !== null && whole.length > 0 ? [damageOf(lostVote)] : []),
+      ...(skippedDamage === null ? [] : [markHarmless(damageOf(skippedDamage), true)]),
       ...(damage === null ? [] : [damageOf(damage)]),
-      ...older.flatMap((one) => ('last' in one ? [] : [one])),
+      ...older.flatMap((one) => ('last' in one ? [] : [markHarmless(one, damage === null)])),
       ...(historyError instanceof StorageError ? [damageOf(historyError)] : []),
     ],
   };
@@ -182,7 +250,7 @@ function logOf(
 
 const NO_MEMBERS: MembershipConfiguration = { voters: [], outgoing: [], learners: [] };
 
-function configurationOf(
+export function configurationOf(
   snapshot: { readonly last: LogEntryId; readonly configuration: MembershipConfiguration } | null,
   entries: LogEntrySequence,
 ): MembershipConfiguration | null {

@@ -8,7 +8,13 @@ import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { DurableMark } from './durable-mark.ts';
 import { FORMAT_FILE, FormatMark } from './format-mark.ts';
 import { HARD_STATE_FILE_NAMES, HardStateWriter } from './hard-state.ts';
-import { isNewDataDirectory, type LogDamagePolicy, planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
+import {
+  isNewDataDirectory,
+  type LogDamagePolicy,
+  needsAllSegments,
+  planStorageRecovery,
+  type StorageRecoveryPlan,
+} from './recovery.ts';
 import { createLogDamageReport, mergeSalvaged, repairDirectory, repairLogEnd, resetMark, rewriteHardState } from './repair.ts';
 import { type Procedure, run, waitForAll } from './sequence.ts';
 import { cleanUpSnapshots, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
@@ -73,9 +79,7 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy, mayStartOver 
     found = yield* readDirectory(context);
   }
   let plan = planStorageRecovery(context, found, policy);
-  const isIntact = !(plan instanceof StorageError) && plan.damage === null && !plan.resetsLog;
-  if (!isIntact && found.skipped.length > 0) {
-    // A repair needs all segments.
+  if (needsAllSegments(plan) && found.skipped.length > 0) {
     found = yield* readDirectory(context);
     plan = planStorageRecovery(context, found, policy);
   }

@@ -116,6 +116,11 @@ export function planStorageRecovery(
   };
 }
 
+/** A start skips the segments that a snapshot has replaced, but only while the others need no repair. */
+export function needsAllSegments(plan: StorageRecoveryPlan | StorageError): boolean {
+  return plan instanceof StorageError || plan.damage !== null || plan.resetsLog;
+}
+
 const NO_STATE: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
 /** Replaces two damaged copies. This is safe only for a single voter, which can only have voted for itself. */
 const LOST_VOTE: ChosenHardStateCopy = {

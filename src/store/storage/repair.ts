@@ -74,6 +74,20 @@ export function* repairLogEnd({ disk, dir, walDir }: DirectoryContext, plan: Sto
 const quarantineName = (repair: HardStateCopy | null, name: string): string =>
   repair === null ? name : `term-${repair.hardState.term}-${name}`;
 
+/** A segment, or its end from `offset` on, that the repair of `term` has moved to quarantine. */
+export interface QuarantinedSegment {
+  readonly name: string;
+  readonly term: number;
+  readonly segment: number;
+  readonly offset: number;
+}
+
+/** Null for a snapshot, and for the rest of a torn write. */
+export function parseQuarantineName(name: string): QuarantinedSegment | null {
+  const match = /^term-(\d+)-(\d{8})\.log(?:-(\d+))?$/.exec(name);
+  return match === null ? null : { name, term: Number(match[1]), segment: Number(match[2]), offset: Number(match[3] ?? 0) };
+}
+
 export function createLogDamageReport(
   { dir }: DirectoryContext,
   damage: StorageError,

@@ -3,13 +3,14 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
 export type StorageErrorKind = 'corrupt' | 'suspect' | 'vote' | 'version' | 'full' | 'io' | 'locked' | 'foreign';
 
-const LAST_RESORT =
-  'Restore a backup, or run `raftkv-tui node --config FILE --accept-data-loss` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.';
+const RECOVER = '`raftkv-tui recover`, followed by the folder of node.json unless the cluster is local';
+
+const LAST_RESORT = `Run ${RECOVER}. It uses the intact entries where it can, and first says what is lost. You can also restore a backup, or run \`raftkv-tui node --config FILE --accept-data-loss\` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.`;
 
 const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   corrupt: `Nothing was changed, and no other node has the lost entries. ${LAST_RESORT}`,
   suspect: `Nothing was changed. It is unknown whether these bytes were ever acknowledged. ${LAST_RESORT}`,
-  vote: 'Nothing was changed. Restore the directory from a backup of exactly this state: with an older one, this node could vote twice in one term. Only a single-node cluster may use `raftkv-tui node --config FILE --accept-data-loss` instead.',
+  vote: `Nothing was changed. If the other nodes serve, \`raftkv-tui refill NODE\` gives this one their data. If they cannot, stop them and run ${RECOVER}. Only a single-node cluster may use \`raftkv-tui node --config FILE --accept-data-loss\` instead.`,
   version: 'Start the node with the version of this program that wrote it.',
   full: 'Free some space, then start the node again. No acknowledged write is lost.',
   io: 'Check the disk and the permissions of the directory, then start the node again. It verifies its data before it serves.',
@@ -17,7 +18,7 @@ const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   foreign: 'Point the node at its own directory.',
 };
 
-/** Whether the message of an error names the flag that lets a node start with a damaged log. */
+/** Whether a node has refused to start for lost entries or a lost vote. In every release, only those errors name this flag. */
 export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
 
 /** Matches the next steps that end in LAST_RESORT, in every release, and also in a text that was shortened. */
@@ -32,6 +33,8 @@ interface StorageErrorParts {
   /** Offset of the problem in the file, in bytes; null if the whole file is affected. */
   readonly offset: number | null;
   readonly detail: string;
+  /** Replaces the usual next step for this kind. */
+  readonly nextStep?: string;
 }
 
 /**
@@ -45,8 +48,8 @@ export class StorageError extends Error {
   readonly offset: number | null;
   readonly detail: string;
 
-  constructor({ kind, file, offset, detail }: StorageErrorParts) {
-    super(`${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}. ${NEXT_STEP[kind]}`);
+  constructor({ kind, file, offset, detail, nextStep = NEXT_STEP[kind] }: StorageErrorParts) {
+    super(`${file}${offset === null ? '' : ` at byte ${offset}`}: ${detail}. ${nextStep}`);
     this.kind = kind;
     this.file = file;
     this.offset = offset;

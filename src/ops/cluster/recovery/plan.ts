@@ -129,5 +129,5 @@ function holdsCommitted(disk: DiskFacts, other: DiskFacts): boolean {
   return disk.last.index >= commitIndex && termAt(disk, commitIndex) === termAt(other, commitIndex);
 }
 
-const termAt = ({ terms }: DiskFacts, index: number): number | null =>
+export const termAt = ({ terms }: Pick<DiskFacts, 'terms'>, index: number): number | null =>
   terms.findLast((first) => first.index <= index)?.term ?? null;

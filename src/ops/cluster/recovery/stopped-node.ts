@@ -1,11 +1,15 @@
 /** Reads the data of a stopped node. */
+
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
+import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
-import { type DataDirectoryInspection, inspectDataDirectory } from '../../../store/storage/inspection.ts';
+import { type DataDirectoryInspection, inspectDataDirectory, loadSnapshotOf } from '../../../store/storage/inspection.ts';
 import { assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
 import { readOnlyNodeFsDisk } from '../../../store/storage/node-disk.ts';
+import type { SnapshotSearchResult } from '../../../store/storage/snapshots/find-snapshots.ts';
+import type { StorageOwner } from '../../../store/storage/wal/segment.ts';
 
 export class NodeStillRunningError extends ClusterError {
   override readonly name = 'NodeStillRunningError';
@@ -21,6 +25,19 @@ export async function readStoppedNodeData(dir: string, advice = ''): Promise<Dat
   // Checks again that the node is stopped: a node that has started meanwhile may have changed the data that were read.
   await assertStopped(data);
   return found;
+}
+
+/** Loads the snapshot that ends at `last` again. Null if the folder has none, and `last` lies before the first entry. */
+export async function readNewestSnapshot(
+  dir: string,
+  owner: StorageOwner,
+  last: LogEntryId,
+): Promise<SnapshotSearchResult['newest']> {
+  const { newest } = await new Promise<SnapshotSearchResult>((resolved, reject) => {
+    loadSnapshotOf(readOnlyNodeFsDisk, dir, owner, (...[error, value]) => (error === null ? resolved(value) : reject(error)));
+  });
+  if ((newest?.snapshot.last.index ?? 0) === last.index) return newest;
+  throw new ClusterError(`Nothing was changed: the snapshots in ${dir} have changed while they were read. Try again.`);
 }
 
 /** Returns the data folder for `dir`, which is either a data folder itself or a node's folder that contains `data`. */

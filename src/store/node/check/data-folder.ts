@@ -7,7 +7,7 @@ import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { MIN_INODES } from '../../replica/health.ts';
 import type { StartProblem } from '../../replica/status.ts';
-import { checkFormatMark, FORMAT_FILE } from '../../storage/format-mark.ts';
+import { checkFormatMark, FORMAT_FILE, REWRITE_MARK, UnreadableMarkError } from '../../storage/format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { findJsonDamage, IS_CUT_SHORT, IS_EMPTY } from '../config/file-damage.ts';
@@ -74,15 +74,18 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
     const bytes = await readFile(path).catch(() => null);
     if (bytes === null) continue;
     const found = name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
-    if (!(found instanceof StorageError)) continue;
-    const damage = name === FORMAT_FILE ? findJsonDamage(bytes.toString()) : null;
-    if (damage === IS_EMPTY || damage === IS_CUT_SHORT)
-      return [problem('fatal', `${path} ${damage}`, 'copy that file from another member, or give the node an empty data folder')];
-    const remedy =
-      found.kind === 'foreign' ? 'give the node its own data folder and node.json' : 'use the release that wrote these data';
-    return [problem('fatal', `${path}: ${found.detail}`, remedy)];
+    if (found instanceof StorageError) return [describeRefusedFile(found, bytes)];
   }
   return [];
+}
+
+function describeRefusedFile(refusal: StorageError, bytes: Buffer): StartProblem {
+  const { detail, file, kind } = refusal;
+  const text = `${file}: ${detail}`;
+  if (kind === 'foreign') return problem('fatal', text, 'give the node its own data folder and node.json');
+  if (!(refusal instanceof UnreadableMarkError)) return problem('fatal', text, 'use the release that wrote these data');
+  const damage = findJsonDamage(bytes.toString());
+  return problem('fatal', damage === IS_EMPTY || damage === IS_CUT_SHORT ? `${file} ${damage}` : text, REWRITE_MARK);
 }
 
 /** A node that has data can start on a full disk, but the lock of its folder needs an inode. */

@@ -31,7 +31,23 @@ const COPIES_AT_START = 3;
  * the headers are read.
  */
 export function* readLogSegments(context: DirectoryContext, numbers: readonly number[], covered: number): Procedure<LoadedLog> {
-  const { disk, walDir, sizes } = context;
+  const { disk, walDir } = context;
+  const { skipped, tailEntries } = yield* chooseSegments(context, numbers, covered);
+  const segments: LoadedLogSegment[] = [];
+  for (const segment of numbers.slice(skipped.length)) {
+    const file = `${walDir}/${logSegmentFileName(segment)}`;
+    segments.push({ file, segment, bytes: yield* wait<Buffer>((done) => disk.read(file, done)) });
+  }
+  return { segments, skipped, tailEntries };
+}
+
+/** Makes the choice of `readLogSegments`, and reads only headers for that. */
+export function* chooseSegments(
+  context: DirectoryContext,
+  numbers: readonly number[],
+  covered: number,
+): Procedure<Omit<LoadedLog, 'segments'>> {
+  const { sizes } = context;
   const tailSegments = Math.ceil(LIMITS.logTailKeptBytes / sizes.segmentBytes);
   const fitsFrom = (position: number): boolean =>
     covered === 0 || COPIES_AT_START * (numbers.length - Math.max(0, position)) * sizes.segmentBytes <= context.freeMemoryBytes();
@@ -43,13 +59,7 @@ export function* readLogSegments(context: DirectoryContext, numbers: readonly nu
     Math.max(positionOf(heads, covered - tail), positionOf(heads, covered) - tailSegments);
   const tailEntries = fitsFrom(firstFor(context.tailEntries)) ? context.tailEntries : 0;
   const firstRead = firstFor(tailEntries);
-  const skipped = segmentsBefore(heads, firstRead);
-  const segments: LoadedLogSegment[] = [];
-  for (const segment of numbers.slice(skipped.length)) {
-    const file = `${walDir}/${logSegmentFileName(segment)}`;
-    segments.push({ file, segment, bytes: yield* wait<Buffer>((done) => disk.read(file, done)) });
-  }
-  return { segments, skipped, tailEntries };
+  return { skipped: segmentsBefore(heads, firstRead), tailEntries };
 }
 
 /** The last segment that starts at entry `index` or before it; -1 if there is none. */

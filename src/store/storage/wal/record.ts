@@ -158,6 +158,8 @@ export function findNextLogRecordHeader(
   at: number,
   seed: number,
 ): { readonly at: number; readonly header: LogRecordHeader } | null {
+  const next = at % 8 === 0 ? readLogRecordHeader(bytes, at, seed) : null;
+  if (next !== null) return { at, header: next };
   const magic = Buffer.alloc(4);
   magic.writeUInt32LE(MAGIC);
   for (let found = bytes.indexOf(magic, at); found >= 0; found = bytes.indexOf(magic, found + 4)) {
@@ -165,6 +167,34 @@ export function findNextLogRecordHeader(
     if (header !== null) return { at: found, header };
   }
   return null;
+}
+
+/** A checksum of an entry's time and text that is the same on every disk. */
+export function unseededBodyChecksum(bytes: Buffer, at: number, header: LogRecordHeader): number {
+  return crc32(bytes.subarray(at + LOG_RECORD_HEADER_BYTES, logRecordEnd(at, header)));
+}
+
+/** Computes a segment's seed from the record of a known entry. The checksum of the body confirms it. */
+export function findSeedOfEntry(bytes: Buffer, { index, term, time }: Pick<LogEntry, 'index' | 'term' | 'time'>): number | null {
+  for (let at = 0; at + LOG_RECORD_HEADER_BYTES <= bytes.length; at += 8) {
+    if (bytes.readUInt32LE(at) !== MAGIC || readNeverAllZeroInteger(bytes, at + 16) !== index) continue;
+    const seed = runCrc32Backwards(bytes.subarray(at + 8, at + LOG_RECORD_HEADER_BYTES), readLogRecordHeaderChecksum(bytes, at));
+    const header = readLogRecordHeader(bytes, at, seed);
+    if (header?.term === term && readVerifiedEntryTime(bytes, at, header, seed) === time) return seed;
+  }
+  return null;
+}
+
+const CRC_32_POLYNOMIAL = 0xedb8_8320;
+
+/** Returns the only seed with which these bytes have this checksum. */
+function runCrc32Backwards(bytes: Buffer, checksum: number): number {
+  let state = ~checksum;
+  for (const byte of bytes.toReversed()) {
+    for (let bit = 0; bit < 8; bit += 1) state = state < 0 ? ((state ^ CRC_32_POLYNOMIAL) << 1) | 1 : state << 1;
+    state ^= byte;
+  }
+  return ~state >>> 0;
 }
 
 function invert(bytes: Buffer, from: number, to: number): void {

@@ -341,7 +341,7 @@ class Scan {
   }
 }
 
-const viewOf = (bytes: Buffer): BufferWithView => ({
+export const viewOf = (bytes: Buffer): BufferWithView => ({
   bytes,
   view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
 });

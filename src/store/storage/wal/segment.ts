@@ -96,6 +96,13 @@ export function encodeLogSegmentHeader(header: LogSegmentHeader, identity: Stora
   return bytes;
 }
 
+/** Returns a copy of a segment's header that names this owner. */
+export function withLogSegmentOwner(header: Buffer, owner: StorageOwner): Buffer {
+  const copy = Buffer.from(header);
+  encodeStorageOwner(copy, CLUSTER_AT - 8, owner);
+  return copy;
+}
+
 /** Returns the node that wrote the log segment; null when the segment's header is damaged. */
 export function readLogSegmentOwner(bytes: Buffer): StorageOwner | null {
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;

@@ -1,0 +1,154 @@
+/** Describes the data folder of one stopped node for `recover`, and replays its log. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { asLogIndex, asNodeId, type LogIndex } from '../../../base/brand.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { KvMachine } from '../../../store/kv/machine.ts';
+import { type CommittedLog, cutAfter, extend } from '../../../store/net/peers/lineage.ts';
+import { readLineage, readOwnDisk } from '../../../store/node/data/disk-files.ts';
+import { readDivergenceFile } from '../../../store/node/data/divergence-file.ts';
+import { realFiles } from '../../../store/node/data/file-reader.ts';
+import type { LogEntryId, SnapshotMetadata } from '../../../store/raft/stored-state.ts';
+import type { DataDirectoryInspection } from '../../../store/storage/inspection.ts';
+import type { StorageOwner } from '../../../store/storage/wal/segment.ts';
+import { mayHoldData } from '../files/data-files.ts';
+import type { DiskFacts } from './plan.ts';
+import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
+
+export interface SurvivingNodeData {
+  readonly id: string;
+  /** `damaged`: entries or the vote are lost, or `problem` says more. `empty`: it has no log. `lost`: the data cannot be read. */
+  readonly state: 'whole' | 'damaged' | 'empty' | 'lost';
+  readonly last: LogEntryId | null;
+  readonly term: number;
+  readonly problem: string | null;
+  /** Present if a `lost` folder still has files of a log or a snapshot, which may be intact. */
+  readonly unreadable?: true;
+}
+
+export interface ReadableFolder {
+  readonly dir: string;
+  readonly owner: StorageOwner;
+  readonly facts: DiskFacts;
+  readonly snapshot: SnapshotMetadata | null;
+  readonly repairFrom: number | null;
+  /** False if its node has halted, is out of date or has diverged. */
+  readonly isTrusted: boolean;
+  /** Whether there may be records behind damage, in the log or in quarantine. */
+  readonly hasLostEntries: boolean;
+}
+
+export type ReplayableLog = Pick<DataDirectoryInspection, 'snapshot' | 'entries' | 'last'>;
+
+/** Keeps neither the log nor the keys in memory. Rejects only if the node is running. */
+export async function readFolder(
+  id: string,
+  dir: string,
+  members: readonly string[],
+): Promise<{ readonly remains: SurvivingNodeData; readonly folder: ReadableFolder | null }> {
+  try {
+    return describeFolder(id, await readStoppedNodeData(dir), members);
+  } catch (error) {
+    if (error instanceof NodeStillRunningError) throw error;
+    const remains: SurvivingNodeData = { id, state: 'lost', last: null, term: 0, problem: errorMessageOf(error) };
+    return { remains: mayHoldData(dir) ? { ...remains, unreadable: true } : remains, folder: null };
+  }
+}
+
+function describeFolder(
+  id: string,
+  found: DataDirectoryInspection,
+  members: readonly string[],
+): { readonly remains: SurvivingNodeData; readonly folder: ReadableFolder } {
+  const { dir, hardState, last, owner } = found;
+  const { disk: files, life, problem } = readCondition(found);
+  const repairFrom = hardState?.repairFrom ?? null;
+  // A log under repair has intact files, but lacks entries that its node has acknowledged.
+  const canVote = found.start === 'starts' && repairFrom === null;
+  const disk = files === 'whole' && !canVote ? 'damaged' : files;
+  const { leases, size } = replayLog(found, found.commitIndex);
+  const facts: DiskFacts = {
+    id: asNodeId(id),
+    configuredId: owner.clusterId,
+    life,
+    disk,
+    leader: null,
+    configuration: found.configuration ?? { voters: members.map(asNodeId), outgoing: [], learners: [] },
+    keys: size,
+    leases: leases.size,
+    ...describeLog(found),
+  };
+  const hasLostEntries =
+    (!found.isWhole && found.segments.length > 0) || (repairFrom !== null && existsSync(join(dir, 'quarantine')));
+  const state = disk === 'diverged' || hasLostEntries ? 'damaged' : disk;
+  const snapshot = found.snapshot?.snapshot ?? null;
+  return {
+    remains: { id, state, last, term: Math.max(hardState?.term ?? 0, last.term), problem },
+    folder: { dir, owner, facts, snapshot, repairFrom, isTrusted: problem === null, hasLostEntries },
+  };
+}
+
+/** Judges the files of a folder, and what its node has noted about them. */
+export function readCondition({
+  dir,
+  isWhole,
+  last,
+}: DataDirectoryInspection): Pick<DiskFacts, 'disk' | 'life'> & Pick<SurvivingNodeData, 'problem'> {
+  const { halt, life, outdated } = readOwnDisk(realFiles, dir) ?? {};
+  if (readDivergenceFile(realFiles, dir) !== null)
+    return { disk: 'diverged', life, problem: "its data have diverged from the majority's" };
+  const isHalted = halt !== undefined && halt.recovery !== 'left-cluster';
+  const halted = isHalted ? `halted (${halt.recovery ?? halt.cause})` : null;
+  const problem = outdated === undefined ? halted : `${outdated.peer} has seen a newer state of this disk`;
+  if (last.index === 0) return { disk: 'empty', life, problem };
+  return { disk: isWhole && problem === null ? 'whole' : 'damaged', life, problem };
+}
+
+export function describeLog(
+  found: ReplayableLog & Pick<DataDirectoryInspection, 'dir' | 'offset' | 'commitIndex'>,
+): Omit<DiskFacts, 'id' | 'configuredId' | 'disk' | 'leader' | 'configuration' | 'keys' | 'leases'> {
+  const { commitIndex, dir, entries, last, offset, snapshot } = found;
+  const terms = offset.index === 0 ? [] : [offset];
+  const checksums: number[] = [];
+  let lastTime = snapshot?.snapshot.time ?? null;
+  let hasUnappliedWrites = false;
+  for (const { data, index, kind, term, time } of entries) {
+    if (term !== terms.at(-1)?.term) terms.push({ index, term });
+    checksums.push(crc32(data, crc32(String(time))));
+    lastTime = time;
+    hasUnappliedWrites ||= kind === 'command' && index > commitIndex;
+  }
+  // A node stores its lineage only at the start of a term, so the log tells how far the last term reaches.
+  const stored = cutAfter(readLineage(realFiles, dir), commitIndex);
+  const committed: CommittedLog = {
+    compactedIndex: offset.index,
+    commitIndex: asLogIndex(Math.min(commitIndex, last.index)),
+    termAt: (index) => terms.findLast((first) => first.index <= index)?.term ?? null,
+    entries: () => [],
+  };
+  return {
+    last,
+    lastTime,
+    commitIndex,
+    terms,
+    lineage: extend(stored, committed),
+    checksumAt: lookUpFrom(offset.index + 1, checksums),
+    hasUnappliedWrites,
+  };
+}
+
+const lookUpFrom =
+  (firstIndex: number, values: readonly number[]) =>
+  (index: number): number | undefined =>
+    values[index - firstIndex];
+
+/** Applies the log to the snapshot's state, which is changed. By default that includes entries that may not be committed. */
+export function replayLog(found: ReplayableLog, through: LogIndex = found.last.index): KvMachine {
+  const { entries, snapshot } = found;
+  const machine = snapshot?.machine ?? new KvMachine();
+  const from = snapshot?.snapshot.last.index ?? 0;
+  for (const { index, kind, data, time } of entries)
+    if (index > from && index <= through && kind === 'command') machine.applyEntry(index, data, time);
+  return machine;
+}
