@@ -45,6 +45,7 @@ export async function runOneShot(
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
     await refreshFor(spec, args, driver);
+    const asks = canPromptUser(io) && !globals.yes;
     const context: CommandContext = {
       driver,
       marked: [],
@@ -61,9 +62,10 @@ export async function runOneShot(
         return runExternalProgram(command, options);
       },
       ...(canPromptUser(io) && { confirm: (lines, consequence) => askToConfirm(io, lines, consequence, interrupt.signal) }),
+      ...(asks && { confirmUnsaved: (question) => askToConfirm(io, [], question, interrupt.signal) }),
     };
     const prepared = prepareCommand(spec, args, context);
-    const question = canPromptUser(io) && !globals.yes ? await prepared.question('argv') : null;
+    const question = asks ? await prepared.question('argv') : null;
     if (question !== null && !(await confirm(io, question, driver.status().name, interrupt.signal))) {
       io.err.write('nothing was done\n');
       return 1;

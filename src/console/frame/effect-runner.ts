@@ -33,6 +33,7 @@ import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
 import { readOnlyReason, type State } from '../state/state.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
+import { LateQuestion } from './late-question.ts';
 import { OutputBatcher } from './output-batcher.ts';
 
 export interface EffectContext {
@@ -271,10 +272,14 @@ export class EffectRunner {
     const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
     const { moment } = this.#deps.state();
     const followed = this.journeys.follow((journey) => this.#reportJourney({ id, label: redactCommand(line, false), journey }));
-    const context = { ...this.#context(effect.marked, effect.cursor, followed.driver), emit: batcher.emit };
+    const late = new LateQuestion();
+    const { confirmUnsaved } = late;
+    const context = { ...this.#context(effect.marked, effect.cursor, followed.driver), emit: batcher.emit, confirmUnsaved };
     const prepared = parseShellLineToCommand(line, context);
     const finish = (result: CommandResult, change: string | null = null, action: ClusterAction | null = null): void =>
-      this.#deps.dispatch({ type: 'finished', id, line, result, where, change, action });
+      this.#deps.dispatch(
+        late.toMessage({ id, line, action, where }) ?? { type: 'finished', id, line, result, where, change, action },
+      );
     if (!prepared.ok) return defer(() => finish(prepared.problem));
     const { action, question, spec } = prepared.command;
     const run = async (): Promise<void> => {
@@ -311,11 +316,14 @@ export class EffectRunner {
     defer(() => dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
-  async #act({ id, line, action, where }: Effect & { type: 'act' }): Promise<void> {
-    const result = await this.#serialize(action, () => runAction(this.#deps.driver, action)).catch((error: unknown) =>
-      commandResultFromError(error, true),
+  async #act({ id, line, action, where, discardsUnsaved }: Effect & { type: 'act' }): Promise<void> {
+    const late = new LateQuestion();
+    const options = discardsUnsaved === true ? {} : { confirmUnsaved: late.confirmUnsaved };
+    const result = await this.#serialize(action, () => runAction(this.#deps.driver, action, {}, options)).catch(
+      (error: unknown) => commandResultFromError(error, true),
     );
-    this.#deps.dispatch({ type: 'finished', id, line, result, where, change: nameChange(line, action), action });
+    const command = { id, line, action, where };
+    this.#deps.dispatch(late.toMessage(command) ?? { type: 'finished', ...command, result, change: nameChange(line, action) });
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {

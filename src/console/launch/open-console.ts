@@ -8,6 +8,7 @@ import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
+import { mayStopAfter } from '../../ops/terminal/unsaved-nodes.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
 import { streamEvents } from './event-stream.ts';
@@ -96,18 +97,30 @@ export async function showClusterUntilExit(
   const hasScreen = hasInteractiveTerminal(invocation) && !globals.json;
   // The full-screen console runs its own traffic.
   const traffic = more.startsTraffic && (!hasScreen || isSpoken(invocation)) ? new TrafficGenerator(driver.kv) : null;
+  let exitCode: number | null = null;
   try {
     traffic?.start();
-    if (!hasScreen) return await streamEvents(io, driver, flags.plain === true);
-    if (isSpoken(invocation)) {
-      const { runScreenReaderConsole } = await import('./screen-reader-announcer.ts');
-      return await runScreenReaderConsole(invocation, driver, more.writable !== false);
-    }
-    return await showWithLessons(invocation, driver, more);
+    exitCode = await (hasScreen ? showOnScreen(invocation, driver, more) : streamEvents(io, driver, flags.plain === true));
+    return exitCode;
   } finally {
     await traffic?.stop();
-    await driver.close();
+    // After a signal, no user may be there to answer.
+    await saveOwnNodes(invocation, driver, hasScreen && exitCode === 0).finally(() => driver.close());
   }
+}
+
+async function showOnScreen(invocation: ConsoleInvocation, driver: ClusterDriver, more: ModeOptions): Promise<number> {
+  if (!isSpoken(invocation)) return showWithLessons(invocation, driver, more);
+  const { runScreenReaderConsole } = await import('./screen-reader-announcer.ts');
+  return runScreenReaderConsole(invocation, driver, more.writable !== false);
+}
+
+/** The nodes keep running if one of them cannot be saved, and the user does not want to lose its data. */
+async function saveOwnNodes({ io, globals }: ConsoleInvocation, driver: ClusterDriver, hasQuit: boolean): Promise<void> {
+  if (driver.ownsNodes?.() !== true || driver.saveLastCopies === undefined || driver.detach === undefined) return;
+  if (await mayStopAfter(await driver.saveLastCopies(null), io, hasQuit && !globals.yes)) return;
+  driver.detach();
+  io.err.write('The nodes keep running.\n');
 }
 
 type ModeOptions = Pick<

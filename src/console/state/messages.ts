@@ -37,6 +37,8 @@ export interface Question extends Command {
   /** Null for a command that changes a key. */
   readonly action: ClusterAction | null;
   readonly consequence: ActionConsequence;
+  /** Whether a yes stops nodes whose memory could not be saved. */
+  readonly discardsUnsaved?: boolean;
 }
 
 export interface TypedWrite {
@@ -121,7 +123,7 @@ interface Selection {
 export type Effect =
   /** A harmless line only reads, or always asks first. */
   | (Command & Selection & { readonly type: 'run-line'; readonly isConfirmed?: boolean; readonly isHarmless?: boolean })
-  | (Command & { readonly type: 'act'; readonly action: ClusterAction })
+  | (Command & Pick<Question, 'discardsUnsaved'> & { readonly type: 'act'; readonly action: ClusterAction })
   | (Task & { readonly type: 'task' })
   | (Selection & { readonly type: 'preview'; readonly line: string })
   | { readonly type: 'complete'; readonly line: string; readonly cursor: number }

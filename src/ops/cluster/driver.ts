@@ -369,6 +369,22 @@ export interface ActionOptions {
   readonly onProgress?: (line: string) => void;
 }
 
+export interface SavedCopy {
+  readonly node: NodeId;
+  readonly file: string;
+  readonly keys: number;
+  readonly revision: number;
+}
+
+/** The outcome of saving the nodes that have their data only in memory. */
+export interface LastCopies {
+  readonly saved: readonly SavedCopy[];
+  /** They name the files, and say how to restore one. */
+  readonly notes: readonly string[];
+  /** One sentence for each node that could not be saved. */
+  readonly failures: readonly string[];
+}
+
 /** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
 export interface ClusterActionResult {
   readonly text: string;
@@ -528,6 +544,8 @@ export interface ClusterDriver {
   readonly hasFolderOf?: (node: string) => boolean;
   /** Whether this program launched the nodes, and will stop them when the driver closes. */
   readonly ownsNodes?: () => boolean;
+  /** Call it before these nodes, or with null all nodes, are stopped. Present for a local cluster of this store. */
+  readonly saveLastCopies?: ((nodes: readonly NodeId[] | null) => Promise<LastCopies>) | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;
   /** Present if the user controls the cluster's time. */

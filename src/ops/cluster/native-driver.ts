@@ -41,6 +41,7 @@ import { changeLocalClusterMembers } from './members/local-members.ts';
 import { changeRemoteClusterMembers } from './members/remote-members.ts';
 import { findNodeProcess } from './processes/processes.ts';
 import { limitToReadableKeys, readReadableUsage } from './readable-keys.ts';
+import { saveLastCopies } from './saving/last-copies.ts';
 import type { TraceTap } from './trace/trace-tap.ts';
 import { trustDisks } from './trust-disks.ts';
 import { listVoters } from './voters.ts';
@@ -98,6 +99,7 @@ export class NativeDriver implements ClusterDriver {
   readonly actionGroups: readonly ActionGroup[];
   readonly checks: DriverChecks | undefined;
   readonly detach: (() => void) | undefined;
+  readonly saveLastCopies: ClusterDriver['saveLastCopies'];
   readonly #handlers: ActionHandlers;
   readonly #client: ClusterClient;
   readonly #checks: LiveChecks;
@@ -126,6 +128,7 @@ export class NativeDriver implements ClusterDriver {
     this.kvAt = callAt && ((node) => offer(client.wrap(() => callAt(this.#urlOf(node)))));
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
+    this.saveLastCopies = local === null ? undefined : (nodes) => saveLastCopies(local.dir, nodes);
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
     this.actionGroups = groupsOf(this.#handlers);
     this.#local = local;

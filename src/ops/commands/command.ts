@@ -66,6 +66,8 @@ export interface CommandContext {
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
   /** Shows `lines` and asks the user whether the command may continue. Absent without a terminal. */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
+  /** Asks whether to stop a node whose memory could not be saved. Absent in a script, and with --yes. */
+  readonly confirmUnsaved?: (question: ActionConsequence) => Promise<boolean>;
   /** Where the command was typed. Absent: `shell`, whose lines scripts and scenarios use too. */
   readonly surface?: CommandSurface;
   /** The flags with which the user selected the cluster, for advised lines. */

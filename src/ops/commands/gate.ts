@@ -13,17 +13,12 @@ import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { cutCommandOf, formatFaultLabel, nameLayout } from '../../store/fault/fault-label.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
-import {
-  type ActionOptions,
-  type ClusterAction,
-  type ClusterActionResult,
-  type ClusterDriver,
-  isMembershipChangeAction,
-} from '../cluster/driver.ts';
+import { type ClusterAction, type ClusterActionResult, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
 import { type AdviceTarget, formatCommand } from './advised-command.ts';
+import { type StopOptions, saveAndAct } from './before-stop.ts';
 import {
   argvName,
   type CommandArgs,
@@ -96,7 +91,8 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       if (planned !== undefined) return await planned();
       const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
       if (action !== null) {
-        const result = await runAction(driver, action, context, { signal: context.signal, onProgress });
+        const { confirmUnsaved, signal } = context;
+        const result = await runAction(driver, action, context, { confirmUnsaved, signal, onProgress });
         return context.surface === 'argv' && spec.awaitEffect ? await spec.awaitEffect(context, action, result) : result;
       }
       assert(spec.run !== undefined, 'a command has an action or runs');
@@ -185,11 +181,11 @@ export async function runAction(
   driver: ClusterDriver,
   action: ClusterAction,
   target: AdviceTarget = {},
-  options?: ActionOptions,
+  options?: StopOptions,
 ): Promise<CommandResult> {
   assertForced(driver, action);
   throwIfInterrupted(options?.signal);
-  const done = await driver.act(action, options);
+  const done = await saveAndAct(driver, action, options);
   const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;
   const heal = formatCommand(target, `heal ${done.fault}`);

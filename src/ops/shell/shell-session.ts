@@ -257,6 +257,7 @@ export class ShellSession {
           this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
           return this.#confirm(consequence);
         },
+        confirmUnsaved: (question: ActionConsequence) => this.#confirm(question),
         ...this.#fixedContext,
         output: this.#output,
         lastFailure: this.#lastFailure,

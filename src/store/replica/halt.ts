@@ -22,6 +22,8 @@ export interface Halt {
 /** Whether a peer is the source of this halt. The node then keeps dialling, and may be refilled. */
 export const isVerdict = (cause: Halt['cause'] | undefined): boolean => cause === 'older-disk' || cause === 'second-copy';
 
+export const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-removed' || halt?.cause === 'files-replaced';
+
 export function describeHalt(id: string, { cause, recovery, file, peer, address, index }: Halt): string {
   const backup = `raftkv-tui backup FILE --from ${id}`;
   const elsewhere = address === undefined ? '' : ` at ${address}`;

@@ -1,6 +1,8 @@
 /** The cleanup that a guard performs after its console has died. */
+
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { stopAllNodes } from '../launch/lifecycle.ts';
+import { saveLastCopies } from '../saving/last-copies.ts';
 import { readLedger } from './ledger.ts';
 import { withLocalFaults } from './local-faults.ts';
 
@@ -9,9 +11,15 @@ export async function cleanUpClusterAfterConsole(dir: string, owner: string, sto
   await withLocalFaults(dir, owner, async (faults) => {
     // Stopping the nodes also resumes paused ones and ends all faults. Healing the faults first would restart killed
     // nodes for nothing.
-    if (stopNodes) await stopAllNodes(dir);
+    if (stopNodes) await saveAndStop(dir);
     else await faults.endOwner(owner);
   });
+}
+
+async function saveAndStop(dir: string): Promise<void> {
+  const { notes, failures } = await saveLastCopies(dir, null);
+  for (const line of [...notes, ...failures]) process.stderr.write(`${line}\n`);
+  await stopAllNodes(dir);
 }
 
 /** True while the fault is in the fault ledger; false also if the cluster does not exist. */

@@ -37,7 +37,7 @@ import { type AdmittedProcess, PeerDisks } from '../../net/peers/peer-disks.ts';
 import type { DiskGate, PeerTransport } from '../../net/peers/peer-transport.ts';
 import type { RaftMessage, RaftStatus } from '../../raft/messages.ts';
 import { isVoter } from '../../raft/quorum.ts';
-import { describeHalt, type Halt, isVerdict } from '../../replica/halt.ts';
+import { describeHalt, type Halt, hasLostFiles, isVerdict } from '../../replica/halt.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
@@ -73,8 +73,6 @@ export interface DiskGuardOptions {
   /** Called once, when this node's disk is outdated and the node should start again with an empty one. */
   readonly onRefill: () => void;
 }
-
-const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-removed' || halt?.cause === 'files-replaced';
 
 export class DiskGuard implements DiskGate {
   readonly peers: PeerDisks;

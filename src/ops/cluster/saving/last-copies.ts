@@ -1,0 +1,118 @@
+/**
+ * A node whose files were removed or replaced has its data only in memory. Unless a majority serves, that may be the last copy, so
+ * commands save it before they stop the node.
+ */
+import { asNodeId, type NodeId } from '../../../base/brand.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { formatLine } from '../../../base/text/advised-line.ts';
+import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
+import { tallyVotes } from '../../../store/raft/quorum.ts';
+import { hasLostFiles } from '../../../store/replica/halt.ts';
+import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import type { LastCopies, SavedCopy } from '../driver.ts';
+import { mayHoldLog } from '../files/data-files.ts';
+import { clusterFilePaths, readUncheckedClusterConfig } from '../files/directory.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
+import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
+import { createLocalClusterClient } from '../local-client.ts';
+
+const STATUS_TIMEOUT_MS = 1_000;
+const NONE: LastCopies = { saved: [], notes: [], failures: [] };
+
+interface RunningMember {
+  readonly id: NodeId;
+  /** Null if the node is silent. */
+  readonly status: MemberStatus | null;
+  readonly hasLostFiles: boolean;
+}
+
+/** `stopping` is null for all nodes. A cluster whose own files cannot be read must still stop, so nothing is saved then. */
+export async function saveLastCopies(dir: string, stopping: readonly string[] | null): Promise<LastCopies> {
+  const config = await readUncheckedClusterConfig(dir).catch(() => null);
+  if (config === null || config.engine !== undefined) return NONE;
+  const client = await createLocalClusterClient(dir, config, 'admin').catch(() => null);
+  if (client === null) return NONE;
+  try {
+    const endangered = await findEndangered(client, dir, config, stopping);
+    return endangered.length === 0 ? NONE : await saveEach(client, dir, config, endangered);
+  } finally {
+    client.close();
+  }
+}
+
+/** All nodes are asked at once, but the others' answers are awaited only if a stopping node has lost its files. */
+async function findEndangered(
+  client: ClusterClient,
+  dir: string,
+  config: ClusterConfig,
+  stopping: readonly string[] | null,
+): Promise<readonly RunningMember[]> {
+  const processes = await findMemberProcesses(dir, config).catch(() => []);
+  const running = processes.filter(({ state }) => state !== 'down');
+  const answers = new Map(running.map((node) => [node.id, askMember(client, dir, node)]));
+  const targets = await Promise.all((stopping ?? [...answers.keys()]).flatMap((id) => answers.get(id) ?? []));
+  const endangered = targets.filter((member) => member.hasLostFiles);
+  if (endangered.length === 0) return [];
+  return hasServingMajority(await Promise.all(answers.values())) ? [] : endangered;
+}
+
+async function askMember(client: ClusterClient, dir: string, node: MemberWithProcess): Promise<RunningMember> {
+  const id = asNodeId(node.id);
+  const options = { deadlineMs: STATUS_TIMEOUT_MS, retry: false };
+  const status = node.state === 'up' ? await client.status(id, options).catch(() => null) : null;
+  // A node needs up to a second to notice a deletion, and a script may stop it sooner.
+  const lacksLog = !mayHoldLog(clusterFilePaths.data(dir, id));
+  return { id, status, hasLostFiles: lacksLog || hasLostFiles(status?.halted ?? null) };
+}
+
+function hasServingMajority(members: readonly RunningMember[]): boolean {
+  const serving = members
+    .flatMap((member) => (member.hasLostFiles ? [] : (member.status ?? [])))
+    .filter((status) => whyNotServing(status) === null);
+  const ids = new Set(serving.map(({ id }) => id));
+  return serving.some(({ configuration, role }) => role === 'leader' && tallyVotes(configuration, ids, new Set()) === 'won');
+}
+
+async function saveEach(
+  client: ClusterClient,
+  dir: string,
+  config: ClusterConfig,
+  members: readonly RunningMember[],
+): Promise<LastCopies> {
+  const { saveNodeAnywhere } = await import('./node-backup.ts');
+  const saved: SavedCopy[] = [];
+  const failures: string[] = [];
+  for (const { id, status } of members) {
+    const fail = (reason: string): void =>
+      void failures.push(`${id} has lost its files, and the data in its memory could not be saved: ${reason}`);
+    if (status === null) fail('it does not answer');
+    else
+      await saveNodeAnywhere(client, dir, id).then(
+        (copy) => saved.push(copy),
+        (error: unknown) => fail(errorMessageOf(error)),
+      );
+  }
+  return { saved, failures, notes: [...saved.map(describeSaved), ...adviseRestore(dir, config, saved)] };
+}
+
+function describeSaved({ file, keys, node, revision }: SavedCopy): string {
+  return `${node} has lost its files, so its memory was saved: ${formatCountWithNoun(keys, 'key')} at revision ${revision} in ${file}`;
+}
+
+/** A restore in place deletes every folder, so it is advised only if no node can have newer data than the backup. */
+function adviseRestore(dir: string, { nodes }: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {
+  const [newest] = saved.toSorted((a, b) => b.revision - a.revision);
+  if (newest === undefined) return [];
+  const isInPlace = saved.length === nodes.length;
+  const target = isInPlace ? dir : findUnusedClusterDir(dir);
+  const restore = formatLine('argv', 'restore', [newest.file, String(nodes.length)], {
+    ...clusterFlagsOfFolder(target),
+    yes: isInPlace,
+  });
+  const purpose = isInPlace
+    ? 'To continue with those keys, run this while the cluster is stopped:'
+    : 'The other nodes may have newer data on their disks. To open the saved keys as a second cluster, run:';
+  return [purpose, `  ${restore}`, `  ${cliCommandForCluster(target, 'start --detach')}`];
+}

@@ -1,0 +1,47 @@
+/** Writes the memory of one local node into a new private backup file. */
+import { open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, dirname, resolve } from 'node:path';
+import type { NodeId } from '../../../base/brand.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { fsyncDir } from '../../../base/file-system.ts';
+import type { KvClient } from '../../../client/kv-client.ts';
+import type { SavedCopy } from '../driver.ts';
+import { fileStamp } from '../files/private-files.ts';
+import { copyIntoBackup } from './backup-copy.ts';
+
+/** The file lies beside the cluster's folder, which `restore` and `rm` delete. The temporary folder is often on another disk. */
+export async function saveNodeAnywhere(kv: KvClient, dir: string, node: NodeId): Promise<SavedCopy> {
+  const name = `${basename(dir)}-${node}-${fileStamp()}.backup`;
+  const reasons: string[] = [];
+  for (const folder of [dirname(dir), tmpdir()]) {
+    try {
+      return await saveNode(kv, node, resolve(folder, name));
+    } catch (error) {
+      reasons.push(`in ${folder}: ${errorMessageOf(error)}`);
+    }
+  }
+  throw new ClusterError(reasons.join('; '));
+}
+
+async function saveNode(kv: KvClient, node: NodeId, file: string): Promise<SavedCopy> {
+  const handle = await open(file, 'wx', 0o600);
+  try {
+    const target = { write: (bytes: Uint8Array) => handle.appendFile(bytes), restart: null };
+    const { keys, revision } = await copyIntoBackup({
+      kv,
+      target,
+      from: node,
+      revision: null,
+      signal: new AbortController().signal,
+    });
+    await handle.sync();
+    await fsyncDir(dirname(file));
+    return { node, file, keys, revision };
+  } catch (error) {
+    await rm(file, { force: true });
+    throw error;
+  } finally {
+    await handle.close();
+  }
+}

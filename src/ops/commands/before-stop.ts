@@ -1,0 +1,47 @@
+/** Saves the nodes whose memory may hold the last copy of the data, before an action stops them. */
+import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
+import { throwIfInterrupted } from '../cluster/action-handlers.ts';
+import type { ActionOptions, ClusterAction, ClusterActionResult, ClusterDriver, LastCopies } from '../cluster/driver.ts';
+import type { ActionConsequence } from '../explain/consequence.ts';
+
+export interface StopOptions extends ActionOptions {
+  /** Asks whether to stop a node that could not be saved. Without it, the result has a warning. */
+  readonly confirmUnsaved?: ((question: ActionConsequence) => Promise<boolean>) | undefined;
+}
+
+export function askAboutUnsaved({ failures, notes }: LastCopies): ActionConsequence {
+  const advice = 'To save a node elsewhere, answer n, and use backup FILE --from NODE.';
+  return { level: 1, text: 'this may discard the last copy of the keys', details: [...failures, advice, ...notes] };
+}
+
+export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] => failures.map((failure) => `warning: ${failure}`);
+
+/** `kill` and `power-loss` stand for a crash, which saves nothing. */
+function saveFor(driver: ClusterDriver, action: ClusterAction): Promise<LastCopies> | undefined {
+  if (action.type === 'stop') return driver.saveLastCopies?.(null);
+  return action.type === 'restart' || action.type === 'rot' ? driver.saveLastCopies?.(action.nodes) : undefined;
+}
+
+export function saveAndAct(driver: ClusterDriver, action: ClusterAction, options?: StopOptions): Promise<ClusterActionResult> {
+  const saving = saveFor(driver, action);
+  return saving === undefined ? driver.act(action, options) : saving.then((copies) => actAfter(copies, driver, action, options));
+}
+
+async function actAfter(
+  copies: LastCopies,
+  driver: ClusterDriver,
+  action: ClusterAction,
+  options?: StopOptions,
+): Promise<ClusterActionResult> {
+  if (copies.failures.length > 0 && (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false)
+    throw new ClusterError('No node was stopped.');
+  const notes = [...warnOfUnsaved(copies), ...copies.notes];
+  try {
+    throwIfInterrupted(options?.signal);
+    const done = await driver.act(action, options);
+    return { ...done, notes: [...(done.notes ?? []), ...notes] };
+  } catch (error) {
+    // A node without its files may well fail to start, and then the backup matters most.
+    throw notes.length === 0 ? error : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
+  }
+}
