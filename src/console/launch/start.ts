@@ -32,6 +32,8 @@ import { assertClusterNotReadOnly, protectWrites } from '../../ops/terminal/writ
 const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
+const EMPTIED = 'No node had any data, so the store is empty.';
+const EMPTIED_ADVICE = 'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -66,6 +68,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   warnOfExposedTokens(started.dir, io.err);
   const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
+  if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
@@ -74,7 +77,10 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
   const [, { explainMissingScreen, showClusterUntilExit }] = await importConsole();
   explainMissingScreen(invocation, 'To leave the nodes running and return at once, add --detach.');
-  return showClusterUntilExit(invocation, driver, { startsTraffic: flags.traffic, warning });
+  return showClusterUntilExit(invocation, driver, {
+    startsTraffic: flags.traffic,
+    warning: started.wasEmptied ? EMPTIED : warning,
+  });
 }
 
 async function prepareConsole(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<ClusterDriver> {
@@ -151,7 +157,8 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
   const advise = (command: string): string => formatLine('argv', command, [], globals.clusterFlags, findOwnCommand(io.env));
-  const howLaunched = created ? 'created' : 'resumed';
+  const howResumed = started.wasEmptied ? 'started empty' : 'resumed';
+  const howLaunched = created ? 'created' : howResumed;
   const what = launched.length === 0 ? 'was running' : howLaunched;
   const count = file.nodes.length;
   const nodes = problems.length === 0 ? formatCountWithNoun(count, 'node') : `${count - problems.length} of ${count} nodes serve`;

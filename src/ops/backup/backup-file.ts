@@ -1,34 +1,43 @@
 /** Reads backups, and the snapshots and data folders of nodes, from files, pipes and standard input. */
+
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
+import { escapeForTerminal } from '../../base/safe.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { type BackupDescription, BackupLoader, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
+import type { TextSink } from '../terminal/io.ts';
 import { COMPRESSION_HEAD_BYTES, identifyCompression } from '../transfer/formats/binary.ts';
 import { encodeDataFolder, isDataFolder } from './data-folder.ts';
 
 const PART_BYTES = 256 * 1_024;
 
+export interface Streams {
+  readonly input: NodeJS.ReadableStream;
+  readonly err: TextSink;
+}
+
 /** If the file is compressed, the parts add up to more than its size. */
 type Forward = (bytes: Buffer, isCompressed: boolean) => Promise<void>;
 
 /** `forward` gets each part of the file. The next one is read when it has resolved. */
-export function verifyBackupFile(path: string, input: NodeJS.ReadableStream, forward?: Forward): Promise<BackupDescription> {
-  return readBackupFile(path, input, new BackupVerifier(), forward);
+export function verifyBackupFile(path: string, io: Streams, forward?: Forward): Promise<BackupDescription> {
+  return readBackupFile(path, io, new BackupVerifier(), forward);
 }
 
 /** Loads a backup and builds the key-value state from it. Rejects with an Error if the file is damaged. */
-export function loadBackupFile(path: string, input: NodeJS.ReadableStream): Promise<ReturnType<BackupLoader['end']>> {
-  return readBackupFile(path, input, new BackupLoader());
+export function loadBackupFile(path: string, io: Streams): Promise<ReturnType<BackupLoader['end']>> {
+  return readBackupFile(path, io, new BackupLoader());
 }
 
-async function* readParts(path: string): AsyncGenerator<Buffer> {
+async function* readParts(path: string, { err }: Streams): AsyncGenerator<Buffer> {
   if (!isDataFolder(path)) return yield* createReadStream(path, { highWaterMark: PART_BYTES });
-  for await (const bytes of encodeDataFolder(path))
+  const warn = (text: string): void => void err.write(`warning: ${escapeForTerminal(text)}\n`);
+  for await (const bytes of encodeDataFolder(path, warn))
     for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
 }
 
@@ -57,14 +66,14 @@ async function peek(
 /** Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is damaged. */
 async function readBackupFile<T>(
   path: string,
-  input: NodeJS.ReadableStream,
+  io: Streams,
   reader: { push(bytes: Buffer): void; end(): T },
   forward?: Forward,
 ): Promise<T> {
   const name = path === '-' ? 'standard input' : path;
   let readBytes = 0;
   try {
-    const { head, parts } = await peek(path === '-' ? input : readParts(path));
+    const { head, parts } = await peek(path === '-' ? io.input : readParts(path, io));
     const compression = identifyCompression(head);
     if (compression !== null && compression.name !== 'gzip') {
       const unpack = `${compression.reader} ${path === '-' ? 'FILE' : quoteForUserShell(path)} > unpacked.backup`;

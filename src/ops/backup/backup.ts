@@ -114,7 +114,7 @@ const toJson = ({ keys, revision, time, keysHash, mayBeStale }: BackupSummary): 
 
 async function verify({ io, globals }: CliCommandInvocation, path: string): Promise<number> {
   try {
-    const found = await verifyBackupFile(path, io.input);
+    const found = await verifyBackupFile(path, io);
     await printLinesOrJson(
       io,
       globals,
@@ -146,7 +146,7 @@ async function writeBackup(
   try {
     const logEnd = work.from === null || work.revision !== null ? null : await awaitLogEnd(work.kv, work.from, work.signal);
     const made = await copyIntoBackup(work, (keys, total) => progress.update({ done: keys, total, count: keys, noun: 'keys' }));
-    const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io.input);
+    const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io);
     await target.finish();
     return { ...made, kept, logEnd };
   } catch (error) {

@@ -13,11 +13,15 @@ import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 export const isDataFolder = (path: string): boolean => existsSync(join(path, 'wal'));
 
 /** Like a recovery, it includes the end of the log, which may never have been committed. */
-export async function* encodeDataFolder(path: string): AsyncGenerator<Buffer> {
+export async function* encodeDataFolder(path: string, warn: (text: string) => void): AsyncGenerator<Buffer> {
   const found = await readStoppedNodeData(path);
   const { disk, problem } = readCondition(found);
   if (disk !== 'whole')
     throw new ClusterError(`${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`);
+  if (found.hardState?.repairFrom != null)
+    warn(
+      `${path} is INCOMPLETE: its node has lost log entries, and their repair has not finished. Use the folder of another node if you can, or run recover, which also reads the entries in quarantine/.`,
+    );
   let time: number = found.snapshot?.snapshot.time ?? 0;
   for (const entry of found.entries) time = entry.time;
   const machine = replayLog(found);

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/usage-error.ts';
 import { keepFile } from '../transfer/keep-file.ts';
-import { verifyBackupFile } from './backup-file.ts';
+import { type Streams, verifyBackupFile } from './backup-file.ts';
 
 export interface KeptBackup {
   readonly file: string;
@@ -11,9 +11,9 @@ export interface KeptBackup {
 }
 
 /** If `path` holds a valid backup above `revision`, gives it a second name, so that `path` can be replaced. */
-export async function keepNewerBackup(path: string, revision: number, input: NodeJS.ReadableStream): Promise<KeptBackup | null> {
+export async function keepNewerBackup(path: string, revision: number, io: Streams): Promise<KeptBackup | null> {
   if ((await stat(path).catch(() => null))?.isFile() !== true) return null;
-  const old = await verifyBackupFile(path, input).catch((error: unknown) => {
+  const old = await verifyBackupFile(path, io).catch((error: unknown) => {
     if (!(error instanceof UsageError)) return null;
     throw new UsageError(error.message, { next: 'it may be a newer backup, so it stays; move it, or name another file' });
   });

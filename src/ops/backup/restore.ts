@@ -107,7 +107,7 @@ async function load(
   { io, args, flags }: CliCommandInvocation<'restore'>,
   formerQuota: number | null = null,
 ): Promise<LoadedBackup> {
-  const { machine, description } = await loadBackupFile(args[0] ?? '-', io.input);
+  const { machine, description } = await loadBackupFile(args[0] ?? '-', io);
   const settings = nodeSettings({ ...flags, quota: flags.quota ?? description.quotaBytes ?? formerQuota });
   return {
     description,

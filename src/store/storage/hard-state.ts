@@ -65,9 +65,6 @@ export function readHardStateOwner(bytes: Buffer): StorageOwner | null {
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
 
-/** Null for a copy that is damaged or cut short. */
-export const readHardStateClusterId = (bytes: Buffer): string | null => readHardStateOwner(bytes)?.clusterId ?? null;
-
 /** Null for a damaged or short copy; an error if it belongs to another member or has another format version. */
 export function decodeHardStateCopy(bytes: Buffer, file: string, identity: StorageOwner): HardStateCopy | StorageError | null {
   if (bytes.length !== HARD_STATE_FILE_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;

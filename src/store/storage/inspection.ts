@@ -76,6 +76,10 @@ function* inspect(disk: Disk, dir: string): Procedure<DataDirectoryInspection> {
   return summarize(context, found, judged, yield* checkOlderSnapshots(context, found));
 }
 
+export function identifyOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<StorageOwner>): void {
+  run(findOwner(withMissingFolders(disk), dir), done);
+}
+
 /** Loads the snapshot that `inspectDataDirectory` would, without the log. */
 export function loadSnapshotOf(
   disk: Disk,

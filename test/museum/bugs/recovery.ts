@@ -18,6 +18,13 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     caught: BY_SEEDS,
   },
   {
+    name: 'recovery-links-across-a-hole',
+    title: 'A recovery continues an entry that a record in the hole has replaced',
+    source: 'decision 13: damaged logs',
+    edits: [{ file: 'store/storage/wal/salvage.ts', find: 'if (followsHole) this.#terms = [];', replace: '' }],
+    caught: { by: 'test', file: 'ops/cluster/recovery/join/join-disks.test.ts', name: 'have no link across a hole' },
+  },
+  {
     name: 'old-log-joins-recovered-cluster',
     title: 'A node gives up its data for a new cluster, although no operator has asked it to leave',
     source: 'decision 13: over the network',

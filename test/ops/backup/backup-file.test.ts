@@ -6,7 +6,7 @@ import { loadBackupFile, verifyBackupFile } from '../../../src/ops/backup/backup
 import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 
 it('says which folders can be restored', async () => {
-  await expect(loadBackupFile(import.meta.dirname, Readable.from([]))).rejects.toMatchObject({
+  await expect(loadBackupFile(import.meta.dirname, { input: Readable.from([]), err: process.stderr })).rejects.toMatchObject({
     name: 'UsageError',
     next: expect.stringContaining('data folder'),
   });
@@ -17,9 +17,15 @@ it('reads a gzipped backup that arrives byte by byte, and refuses a truncated on
   const plain = Buffer.concat([encoder.begin(), encoder.end().bytes]);
   const bytes = [...gzipSync(plain)].map((byte) => Buffer.of(byte));
   const forwarded: Buffer[] = [];
-  const found = await verifyBackupFile('-', Readable.from(bytes), async (part) => void forwarded.push(part));
+  const found = await verifyBackupFile(
+    '-',
+    { input: Readable.from(bytes), err: process.stderr },
+    async (part) => void forwarded.push(part),
+  );
   expect([found.revision, Buffer.concat(forwarded)]).toEqual([7, plain]);
-  await expect(loadBackupFile('-', Readable.from(bytes.slice(0, -4)))).rejects.toThrow('gzip: unexpected end of file');
+  await expect(loadBackupFile('-', { input: Readable.from(bytes.slice(0, -4)), err: process.stderr })).rejects.toThrow(
+    'gzip: unexpected end of file',
+  );
 });
 
 it.each([
@@ -27,5 +33,7 @@ it.each([
   ['xz', '\xfd7zXZ\0'],
   ['bzip2', 'BZh91AY&SY'],
 ])('names %s', async (name, head) => {
-  await expect(verifyBackupFile('-', Readable.from([Buffer.from(head, 'latin1')]))).rejects.toThrow(`compressed with ${name}`);
+  await expect(
+    verifyBackupFile('-', { input: Readable.from([Buffer.from(head, 'latin1')]), err: process.stderr }),
+  ).rejects.toThrow(`compressed with ${name}`);
 });

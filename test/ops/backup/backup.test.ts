@@ -103,7 +103,7 @@ describe('backup', () => {
     };
     const run = await cli(['backup', file], { cluster: { ...cluster, kv: withMethods(cluster.kv, { listLeases }) } });
     expect(run).toMatchObject({ exit: 0 });
-    const restored = (await loadBackupFile(file, process.stdin)).machine;
+    const restored = (await loadBackupFile(file, { input: process.stdin, err: process.stderr })).machine;
     expect(restored.get('lock/7')).toEqual(machine.get('lock/7'));
     expect([...restored.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys]])).toEqual([
       [3, 3_000, ['lock/3']],

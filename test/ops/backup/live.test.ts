@@ -239,7 +239,7 @@ it('passes over a machine that returns after a recovery, reports it, and saves t
   expect((await both('doctor')).out).toMatch(/n2 does not serve: its data are from before.*old cluster a{32}.*n1 is in the new/s);
   const rescue = join(root, 'rescue');
   expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(/includes .* that may never have been committed/);
-  expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
+  expect((await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get('order')).not.toBeNull();
 
   // Without its address, the old machine is known only from its handshakes.
   const one = (...words: readonly string[]) =>
@@ -248,7 +248,7 @@ it('passes over a machine that returns after a recovery, reports it, and saves t
   await expect.poll(() => one('doctor')).toMatchObject({ exit: 0, out: finding });
   rmSync(rescue);
   await one('backup', rescue, '--from', 'n2');
-  expect((await loadBackupFile(rescue, Readable.from([]))).machine.get('order')).not.toBeNull();
+  expect((await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get('order')).not.toBeNull();
 });
 
 it('names the old machines in the preview, and advises saving all of them before a recovery', async () => {

@@ -162,7 +162,7 @@ describe('a loss that is accepted', () => {
       while (openOn(disk.copy()).recovered !== null) harm(disk, random);
       const before = openOn(disk.copy()).error;
       expect(before?.message).toContain(
-        before instanceof StorageError && before.kind === 'vote' ? 'backup' : '--accept-data-loss',
+        before instanceof StorageError && before.kind === 'vote' ? 'refill' : '--accept-data-loss',
       );
       const { recovered, error } = openOn(disk, NODE, CLUSTER, { alone: true, acceptLoss: true });
       expect(error?.message ?? null).toBeNull();

@@ -121,6 +121,15 @@ export async function readClusterConfig(dir: string, written: ClusterConfig | nu
   return file;
 }
 
+/** Call it before you say that there is no such cluster. Throws if the folder has the files of one, except for cluster.json. */
+export async function assertConfigNotLost(dir: string): Promise<void> {
+  const path = clusterFilePaths.cluster(dir);
+  if ((await listNodeFolders(dir)) === null || existsSync(path)) return;
+  throw new ClusterError(
+    `${path} is missing, but the nodes' data are kept. Put that file back, or write a new one with new ports and tokens and the default settings: ${cliCommandForCluster(dir, 'separate')}`,
+  );
+}
+
 /** Reads cluster.json without checking its name, which differs in a copy. Null if it is damaged. */
 export async function readUncheckedClusterConfig(dir: string): Promise<ClusterConfig | null> {
   const { ClusterConfig, parseJsonFileTextOrNull } = await import('./file-schemas.ts');
@@ -132,9 +141,13 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
   try {
     await assertPrivateDir(dir);
     const names = await readdir(dir);
-    return names.includes(basename(clusterFilePaths.cluster(dir)))
-      ? names.filter((name) => /^n[1-9]\d{0,3}$/.test(name)).sort(byNumber)
-      : null;
+    const folders = names.filter((name) => /^n[1-9]\d{0,3}$/.test(name)).sort(byNumber);
+    const hasData = (id: string): boolean => existsSync(clusterFilePaths.data(dir, id));
+    // Without cluster.json, the token and the data show that this is a cluster, and not some folder of the user's.
+    const isCluster =
+      names.includes(basename(clusterFilePaths.cluster(dir))) ||
+      (existsSync(clusterFilePaths.token(dir, 'peer')) && folders.some(hasData));
+    return isCluster ? folders : null;
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return null;
     throw error;

@@ -4,7 +4,7 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
-import { listClusterNames, listNodeIds, readClusterConfig } from './directory.ts';
+import { assertConfigNotLost, listClusterNames, listNodeIds, readClusterConfig } from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { clusterDirPath, clusterFlagsOfFolder, defaultClustersHome, folderHint } from './home.ts';
 
@@ -43,8 +43,9 @@ export async function findCluster(
 ): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
   const dir = resolveClusterDir(which);
   const file = await readClusterConfig(dir, written);
-  if (file === null) throw new ClusterError(await unknownCluster(which));
-  return { dir, file };
+  if (file !== null) return { dir, file };
+  await assertConfigNotLost(dir);
+  throw new ClusterError(await unknownCluster(which));
 }
 
 /** Finds the folder of a cluster and the names of its nodes, even if its files are damaged. */

@@ -1,5 +1,6 @@
 /** Starts the nodes of a cluster that are down. The caller holds the cluster's lock. */
 
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -7,8 +8,10 @@ import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
-import { clusterFilePaths, writeClusterConfig } from '../files/directory.ts';
+import { mayHoldData } from '../files/data-files.ts';
+import { clusterFilePaths, hasNodeConfig, writeClusterConfig } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
+import { etcdWalPath } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
@@ -69,6 +72,8 @@ export interface ClusterLaunchResult {
   /** Nodes that this start could not launch. The cluster can serve nevertheless if a majority runs. */
   readonly problems: readonly UnavailableNode[];
   readonly wasDown: boolean;
+  /** Whether the cluster has run before, but no node has any data left. */
+  readonly wasEmptied: boolean;
 }
 
 /** Launches the nodes that are down. `created` is the configuration if this start has created the cluster. */
@@ -106,7 +111,8 @@ async function launchMissing(
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
   const wasDown = missing.length === found.nodes.length;
   const wanted = withEtcdApi(dir, found, options, wasDown);
-  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false };
+  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
+  const wasEmptied = wasDown && hasLostAllData(dir, found, engine);
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
   const { file: withPorts, blocked } =
@@ -129,7 +135,14 @@ async function launchMissing(
     await stopNodes(dir, launched);
     throw error;
   }
-  return { file, launched, problems, wasDown };
+  return { file, launched, problems, wasDown, wasEmptied };
+}
+
+/** The nodes cannot know that they had data, but their configuration files show that they have been launched before. */
+function hasLostAllData(dir: string, { nodes }: ClusterConfig, engine: LocalClusterEngine): boolean {
+  const holdsData = (id: string): boolean =>
+    engine === STORE_ENGINE ? mayHoldData(clusterFilePaths.data(dir, id)) : existsSync(etcdWalPath(dir, id));
+  return nodes.some(({ id }) => hasNodeConfig(dir, id)) && !nodes.some(({ id }) => holdsData(id));
 }
 
 /** Returns the nodes that could not be launched. A failure does not affect the others. */

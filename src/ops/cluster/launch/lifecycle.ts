@@ -7,6 +7,7 @@ import { LIMITS } from '../../../base/limits.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
+  assertConfigNotLost,
   createClusterDir,
   deleteClusterDir,
   fsyncClusterDir,
@@ -50,6 +51,7 @@ export interface StartedCluster {
   readonly dir: string;
   readonly file: ClusterConfig;
   readonly created: boolean;
+  readonly wasEmptied: ClusterLaunchResult['wasEmptied'];
   /** The nodes that this start of the cluster launched; empty if all were already running. */
   readonly launched: readonly string[];
   /** Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority runs. */
@@ -109,7 +111,7 @@ export async function startCluster(
   const startedAt = performance.now();
   const { dir, created } = await createOrFind(options);
   const launched = await withClusterFolderLock(dir, () => launchClusterNodes(dir, options, created, onProgress));
-  const { file, hold } = launched;
+  const { file, hold, wasEmptied } = launched;
   try {
     // The cluster's files are synced to disk while the nodes start, instead of before, so that the start takes less time.
     const [serving] = await Promise.all([
@@ -124,7 +126,19 @@ export async function startCluster(
     const { leader, term, problems, warning } = serving;
     onProgress({ type: 'leader', node: leader, term });
     const tookMs = performance.now() - startedAt;
-    return { dir, file, created: created !== null, launched: launched.launched, problems, warning, leader, term, tookMs, hold };
+    return {
+      dir,
+      file,
+      created: created !== null,
+      wasEmptied,
+      launched: launched.launched,
+      problems,
+      warning,
+      leader,
+      term,
+      tookMs,
+      hold,
+    };
   } catch (error) {
     // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
     await withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
@@ -194,7 +208,7 @@ async function summarize(home: string, name: string): Promise<ClusterSummary | n
   const dir = clusterDirPath(home, name);
   try {
     const file = await readClusterConfig(dir);
-    if (file === null) return null;
+    if (file === null) return await assertConfigNotLost(dir).then(() => null);
     return { name, dir, nodes: await findMemberProcesses(dir, file), createdAt: file.createdAt, problem: null };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
@@ -208,6 +222,7 @@ async function createOrFind(
 ): Promise<{ readonly dir: string; readonly created: ClusterConfig | null }> {
   const dir = resolveClusterDir(options);
   if ((await readClusterConfig(dir)) !== null) return { dir, created: null };
+  await assertConfigNotLost(dir);
   try {
     return { dir, created: (await createClusterFolder(options)).file };
   } catch (error) {

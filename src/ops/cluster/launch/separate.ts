@@ -1,18 +1,22 @@
 /** Turns a copy of a cluster into a separate cluster that keeps its data. See docs/decisions/0009-copies.md. */
+
 import { randomBytes } from 'node:crypto';
-import { readFile, rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { removeFolder } from '../../../base/file-system.ts';
-import { HARD_STATE_FILE_NAMES, readHardStateClusterId } from '../../../store/storage/hard-state.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
+import { mayHoldData } from '../files/data-files.ts';
 import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterIdentity } from '../files/directory.ts';
 import { etcdApiFolder } from '../files/etcd-api.ts';
+import { etcdWalPath } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, findClusterFolder } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findFreePorts } from '../files/ports.ts';
+import { readDataOwner } from '../recovery/stopped-node.ts';
 import { assertStoreFiles } from './engine.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import { createMemberConfig } from './usable-ports.ts';
@@ -54,14 +58,15 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
 
 /** Reads the cluster id from the nodes' data files, since cluster.json may be lost. */
 async function clusterOfData(dir: string, ids: readonly string[]): Promise<string> {
-  for (const id of ids) {
-    for (const name of HARD_STATE_FILE_NAMES) {
-      const cluster = readHardStateClusterId(
-        await readFile(join(clusterFilePaths.data(dir, id), name)).catch(() => Buffer.alloc(0)),
-      );
-      if (cluster !== null) return cluster;
-    }
+  const dataDirs = ids.map((id) => clusterFilePaths.data(dir, id));
+  for (const dataDir of dataDirs) {
+    const owner = await readDataOwner(dataDir).catch(() => null);
+    if (owner !== null) return owner.clusterId;
   }
+  if (dataDirs.some(mayHoldData) || ids.some((id) => existsSync(etcdWalPath(dir, id))))
+    throw new ClusterError(
+      `Nothing was changed: the data in ${dir} cannot be read without their cluster.json. Put that file back.`,
+    );
   throw new ClusterError(
     `No node in ${dir} has data that could be kept. Delete the folder with: ${cliCommandForCluster(dir, 'rm')}`,
   );

@@ -4,8 +4,14 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
+import type { ErrorFirstResultCallback } from '../../../store/storage/disk.ts';
 import { HARD_STATE_FILE_NAMES } from '../../../store/storage/hard-state.ts';
-import { type DataDirectoryInspection, inspectDataDirectory, loadSnapshotOf } from '../../../store/storage/inspection.ts';
+import {
+  type DataDirectoryInspection,
+  identifyOwner,
+  inspectDataDirectory,
+  loadSnapshotOf,
+} from '../../../store/storage/inspection.ts';
 import { assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
 import { readOnlyNodeFsDisk } from '../../../store/storage/node-disk.ts';
 import type { SnapshotSearchResult } from '../../../store/storage/snapshots/find-snapshots.ts';
@@ -19,9 +25,7 @@ export class NodeStillRunningError extends ClusterError {
 export async function readStoppedNodeData(dir: string, advice = ''): Promise<DataDirectoryInspection> {
   const data = dataDirIn(resolve(dir), advice);
   await assertStopped(data);
-  const found = await new Promise<DataDirectoryInspection>((resolved, reject) => {
-    inspectDataDirectory(readOnlyNodeFsDisk, data, (...[error, value]) => (error === null ? resolved(value) : reject(error)));
-  });
+  const found = await toPromise<DataDirectoryInspection>((done) => inspectDataDirectory(readOnlyNodeFsDisk, data, done));
   // Checks again that the node is stopped: a node that has started meanwhile may have changed the data that were read.
   await assertStopped(data);
   return found;
@@ -33,11 +37,16 @@ export async function readNewestSnapshot(
   owner: StorageOwner,
   last: LogEntryId,
 ): Promise<SnapshotSearchResult['newest']> {
-  const { newest } = await new Promise<SnapshotSearchResult>((resolved, reject) => {
-    loadSnapshotOf(readOnlyNodeFsDisk, dir, owner, (...[error, value]) => (error === null ? resolved(value) : reject(error)));
-  });
+  const { newest } = await toPromise<SnapshotSearchResult>((done) => loadSnapshotOf(readOnlyNodeFsDisk, dir, owner, done));
   if ((newest?.snapshot.last.index ?? 0) === last.index) return newest;
   throw new ClusterError(`Nothing was changed: the snapshots in ${dir} have changed while they were read. Try again.`);
+}
+
+export const readDataOwner = (dir: string): Promise<StorageOwner> =>
+  toPromise((done) => identifyOwner(readOnlyNodeFsDisk, dir, done));
+
+function toPromise<T>(read: (done: ErrorFirstResultCallback<T>) => void): Promise<T> {
+  return new Promise((resolved, reject) => read((...[error, value]) => (error === null ? resolved(value) : reject(error))));
 }
 
 /** Returns the data folder for `dir`, which is either a data folder itself or a node's folder that contains `data`. */

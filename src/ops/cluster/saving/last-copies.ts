@@ -2,10 +2,12 @@
  * A node whose files were removed or replaced has its data only in memory. Unless a majority serves, that may be the last copy, so
  * commands save it before they stop the node.
  */
+
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
+import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { tallyVotes } from '../../../store/raft/quorum.ts';
 import { hasLostFiles } from '../../../store/replica/halt.ts';
@@ -19,6 +21,7 @@ import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from
 import { createLocalClusterClient } from '../local-client.ts';
 
 const STATUS_TIMEOUT_MS = 1_000;
+const HALT_TIMEOUT_MS = 2_000;
 const NONE: LastCopies = { saved: [], notes: [], failures: [] };
 
 interface RunningMember {
@@ -58,10 +61,12 @@ async function findEndangered(
   return hasServingMajority(await Promise.all(answers.values())) ? [] : endangered;
 }
 
+const askStatus = (client: ClusterClient, id: NodeId): Promise<MemberStatus | null> =>
+  client.status(id, { deadlineMs: STATUS_TIMEOUT_MS, retry: false }).catch(() => null);
+
 async function askMember(client: ClusterClient, dir: string, node: MemberWithProcess): Promise<RunningMember> {
   const id = asNodeId(node.id);
-  const options = { deadlineMs: STATUS_TIMEOUT_MS, retry: false };
-  const status = node.state === 'up' ? await client.status(id, options).catch(() => null) : null;
+  const status = node.state === 'up' ? await askStatus(client, id) : null;
   // A node needs up to a second to notice a deletion, and a script may stop it sooner.
   const lacksLog = !mayHoldLog(clusterFilePaths.data(dir, id));
   return { id, status, hasLostFiles: lacksLog || hasLostFiles(status?.halted ?? null) };
@@ -82,6 +87,7 @@ async function saveEach(
   members: readonly RunningMember[],
 ): Promise<LastCopies> {
   const { saveNodeAnywhere } = await import('./node-backup.ts');
+  await Promise.all(members.map((member) => awaitHalt(client, member)));
   const saved: SavedCopy[] = [];
   const failures: string[] = [];
   for (const { id, status } of members) {
@@ -95,6 +101,12 @@ async function saveEach(
       );
   }
   return { saved, failures, notes: [...saved.map(describeSaved), ...adviseRestore(dir, config, saved)] };
+}
+
+/** Until a node has noticed its loss, it acknowledges writes that the backup would lack. */
+async function awaitHalt(client: ClusterClient, { id, status }: RunningMember): Promise<void> {
+  if (status === null || status.halted !== undefined) return;
+  await poll(async () => (await askStatus(client, id))?.halted !== undefined, { timeoutMs: HALT_TIMEOUT_MS });
 }
 
 function describeSaved({ file, keys, node, revision }: SavedCopy): string {

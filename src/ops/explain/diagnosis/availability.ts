@@ -65,7 +65,8 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
   const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0);
   const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
   const repairs = mergeSteps(cluster, [...firstSteps, ...causes.flatMap(({ remedy }) => remedy)]);
-  const remedy = repairs.length === 0 ? withoutCause : [...repairs, ...(faults.length > 0 ? [] : lastResort)];
+  const needsLastResort = faults.length === 0 && !repairs.some((step) => isCommand(step, 'recover'));
+  const remedy = repairs.length === 0 ? withoutCause : [...repairs, ...(needsLastResort ? lastResort : [])];
   return {
     severity: 'error',
     nodes: [],

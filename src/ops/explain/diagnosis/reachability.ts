@@ -1,14 +1,14 @@
 /** Finds nodes that are down or cannot be asked, and running nodes that do not hear each other. */
 
 import type { NodeId } from '../../../base/brand.ts';
-import { quoteForUserShell } from '../../../base/text/quote.ts';
+import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { classifyConnectFailure, isSilentFailure, withoutTlsHint } from '../../../store/net/connect-problem.ts';
 import { isPeerHeard, isPeerSilent } from '../../../store/replica/status.ts';
 import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { ETCD_DATA_LOST } from '../../cluster/launch/etcd-data-lost.ts';
-import { isServing } from '../connectivity.ts';
+import { isServing, listVoters } from '../connectivity.ts';
 import { byHand, type Cut, type Finding, type RemedyStep, runCommand } from '../finding.ts';
 import { countLaggingEntries, findLeaderNode } from '../log-cells.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
@@ -17,7 +17,16 @@ import { describeAnswers, describeFailedStart, listAnswers } from './answers.ts'
 import { type Blamed, blameNodes } from './blame.ts';
 import { checkPath } from './failed-path.ts';
 import { foreignEngineOf } from './foreign-engine.ts';
-import { addressOf, describeCheck, isLocal, onMachines, onPlatform, startNodes } from './remedies.ts';
+import {
+  addressOf,
+  describeCheck,
+  isLocal,
+  onMachines,
+  onPlatform,
+  recoverFromLostDisks,
+  refillNodes,
+  startNodes,
+} from './remedies.ts';
 import { isConnected, isLoading, isReporting, observeConnectivity, reportOn } from './reports.ts';
 import type { DiagnosisContext } from './upkeep.ts';
 
@@ -63,11 +72,7 @@ function diagnoseNode(cluster: ClusterStatus, node: ObservedNode): Finding | nul
     return { ...down, text: `${id} is down after a failed ${failed}.`, nodeState: `down after a failed ${failed}`, remedy: [] };
   const cause = exitReason ?? silence;
   const hasFailedStart = describeFailedStart(cluster, id).length > 0;
-  const repairs =
-    hasFailedStart && exitReason === undefined
-      ? [onPlatform(cluster, [id], `fix the error with which ${id} failed to start, and ${describeCheck(cluster, id)}`)]
-      : repairsBeforeStart(cluster, id, exitReason ?? '');
-  const remedy = exitReason === ETCD_DATA_LOST ? [removeMember(cluster, id)] : [...repairs, startNodes(cluster, [id])];
+  const remedy = bringBack(cluster, node, hasFailedStart);
   const nodeState = cause === undefined ? 'down' : `down: ${cause.replace(/\.$/, '')}`;
   const isCertain = isLocal(cluster) || hasFailedStart;
   const doubt = `It looks the same if ${id} is still loading its data, listens elsewhere, or is behind a firewall that rejects connections.`;
@@ -105,14 +110,25 @@ function restoreRoute(cluster: ClusterStatus, { id, route }: ObservedNode, failu
   return checkPath(cluster, route?.via ?? 'this machine', id, failure);
 }
 
-function repairsBeforeStart({ dir, nodes }: ClusterStatus, id: string, exitReason: string): readonly RemedyStep[] {
-  if (offersDataLoss(exitReason) && dir !== null && nodes.length === 1) {
-    const command = `raftkv-tui node --config ${quoteForUserShell(`${dir}/${id}/node.json`)} --accept-data-loss`;
-    return [
-      byHand(`restore a backup, or give up the entries after the damage: run ${command} until it serves, then press Ctrl-C`),
-    ];
-  }
-  return exitReason === '' ? [] : [byHand(`make sure that the cause of that error of ${id} is gone`)];
+function bringBack(cluster: ClusterStatus, node: ObservedNode, hasFailedStart: boolean): readonly RemedyStep[] {
+  const { exitReason, id } = node;
+  const start = startNodes(cluster, [id]);
+  if (exitReason === ETCD_DATA_LOST) return [removeMember(cluster, id)];
+  if (isLocal(cluster) && refusesOwnData(node)) return replaceRefusedData(cluster, id);
+  if (exitReason) return [byHand(`make sure that the cause of that error of ${id} is gone`), start];
+  if (!hasFailedStart) return [start];
+  return [onPlatform(cluster, [id], `fix the error with which ${id} failed to start, and ${describeCheck(cluster, id)}`), start];
+}
+
+const refusesOwnData = ({ exitReason, state }: ObservedNode): boolean => state === 'down' && offersDataLoss(exitReason ?? '');
+
+/** No restart helps a node that has lost its vote, or the only log. */
+function replaceRefusedData(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
+  const voters = listVoters(cluster);
+  const usable = cluster.nodes.filter((node) => voters.includes(node.id) && !refusesOwnData(node));
+  if (usable.length < majority(voters.length)) return recoverFromLostDisks(cluster);
+  const condition = cluster.leader === null ? { when: 'once the other members have a leader' } : {};
+  return refillNodes(cluster, [id]).map((step) => ({ ...step, ...condition }));
 }
 
 function describeUnknown(cluster: ClusterStatus, node: ObservedNode, unknown: string): Pick<Finding, 'text' | 'remedy'> {

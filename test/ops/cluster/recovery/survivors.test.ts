@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asWallClockTime } from '../../../../src/base/brand.ts';
-import { describeChoice } from '../../../../src/ops/backup/wording.ts';
+import { describeChoice, describeDisk, warnOfUnreadable } from '../../../../src/ops/backup/wording.ts';
 import { replayLog } from '../../../../src/ops/cluster/recovery/folder-facts.ts';
 import { losesNothing } from '../../../../src/ops/cluster/recovery/plan.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
@@ -160,4 +160,25 @@ describe('the data of a stopped node', () => {
 it('reports a missing folder without the advice for a mistyped path', async () => {
   const { nodes } = await plan(3, { n1: [1] });
   expect(nodes[1]?.problem).toBe(`There is no folder ${join(home, 'n2')}.`);
+});
+
+describe('a folder that cannot be read', () => {
+  const recoverWithout = async (logs: Readonly<Record<string, readonly number[]>>) => {
+    await writeNode(join(home, 'n1'), 'n1', [1, 1, 1]);
+    writeFileSync(join(home, 'n1', 'format.json'), '{"format":99,"release":"9.0.0"}');
+    return plan(3, logs);
+  };
+
+  it('is not called lost if it is the only one', async () => {
+    const { message } = await recoverWithout({}).catch((error) => error);
+    expect(message).toMatch(/n1 cannot be read, but may be intact.*\n.*release 9\.0\.0/);
+    expect(message).not.toMatch(/No disk has|raftkv-tui (rm|restore)/);
+  });
+
+  it('does not prevent a recovery from another one', async () => {
+    const planned = await recoverWithout({ n2: [1, 1] });
+    expect(planned.best.id).toBe('n2');
+    expect(planned.nodes.map(describeDisk)[0]).toMatch(/^n1 {2}unreadable: /);
+    expect(warnOfUnreadable(planned)).toEqual([expect.stringContaining('the data of n1 cannot be read')]);
+  });
 });

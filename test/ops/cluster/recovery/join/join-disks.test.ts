@@ -1,0 +1,123 @@
+/** The traps of joining logs that are damaged in different places. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { describeChoice } from '../../../../../src/ops/backup/wording.ts';
+import { describeUnusedRecords } from '../../../../../src/ops/cluster/recovery/join/unused-records.ts';
+import { planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
+import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../../src/store/node/data/disk-files.ts';
+import type { LogEntry } from '../../../../../src/store/raft/stored-state.ts';
+import { logRecordByteLength } from '../../../../../src/store/storage/wal/record.ts';
+import { LOG_SEGMENT_HEADER_BYTES } from '../../../../../src/store/storage/wal/segment.ts';
+import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from '../written-node.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const NEW = entriesOf([1, 1, 2, 2, 2]);
+const OVERWRITTEN = [...entriesOf([1, 1, 1]), ...NEW.slice(2)];
+
+let home = '';
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'raftkv-join-'));
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+/** Writes the records, and damages the header of the one at `position`. */
+async function writeDamaged(id: string, records: readonly LogEntry[], position: number, committed = 0) {
+  await writeNode(join(home, id), id, Array<number>(2 * committed + 1).fill(9), records);
+  const file = join(home, id, 'wal', '00000001.log');
+  const at = records.slice(0, position).reduce((sum, entry) => sum + logRecordByteLength(entry), LOG_SEGMENT_HEADER_BYTES);
+  writeFileSync(file, readFileSync(file).fill(1, at, at + 1));
+}
+
+const plan = () => planFromFolders(new Map(IDS.map((id) => [id, join(home, id)])), IDS);
+
+/** The terms of the recovered log, the number of entries left behind, and the reasons. */
+async function recover(startsFirst = false) {
+  if (startsFirst) for (const id of readdirSync(home)) await startAndStopNode(join(home, id), id);
+  const { leftBehind, limits, source } = await plan();
+  return [[...source.entries].map(({ term }) => term).join(''), leftBehind, ...limits.map(({ kind }) => kind)];
+}
+
+describe.each([false, true])('joined logs (after a start: %s)', (startsFirst) => {
+  it('see a truncation that the damage hides', async () => {
+    await writeDamaged('n1', OVERWRITTEN, 3);
+    await writeDamaged('n2', NEW, 0, 3);
+    expect(await recover(startsFirst)).toEqual(['11222', 0]);
+  });
+
+  it('have no link across a hole', async () => {
+    await writeDamaged('n1', OVERWRITTEN, 3);
+    expect(await recover(startsFirst)).toEqual(['111', 2]);
+  });
+
+  it('do not bring back a replaced entry of a newer term (Raft, figure 8)', async () => {
+    const kept = entriesOf([1, 1, 2, 2]);
+    await writeDamaged('n1', [...entriesOf([1, 1, 3]), ...kept.slice(2)], 0);
+    await writeDamaged('n2', kept, 1);
+    expect(await recover(startsFirst)).toEqual(['1122', 1]);
+  });
+
+  it('do not give up an entry that a lost one may have committed (Raft, figure 8)', async () => {
+    await writeDamaged('n1', entriesOf([1, 1, 2, 4]), 3);
+    await writeDamaged('n2', entriesOf([1, 1, 3]), 0);
+    expect(await recover(startsFirst)).toEqual(['112', 1, 'unproved-replacement']);
+  });
+
+  it('are not used if they have committed different terms behind the damage', async () => {
+    await writeDamaged('n1', entriesOf([1, 1, 1, 2, 2]), 0, 4);
+    await writeDamaged('n2', entriesOf([1, 1, 1, 3, 3]), 1, 4);
+    expect(await recover(startsFirst)).toEqual(['1', 6, 'contradiction']);
+  });
+
+  it('are not used if two copies of an entry differ', async () => {
+    await writeDamaged('n1', NEW, 1);
+    await writeDamaged(
+      'n2',
+      NEW.map((entry) => (entry.index === 5 ? { ...entry, data: entry.data.replace('of', 'in') } : entry)),
+      3,
+    );
+    expect(await recover(startsFirst)).toEqual(['112', 2, 'contradiction']);
+  });
+});
+
+describe('two logs that could fill each other', () => {
+  const writeChecked = (id: string, name: string, contents: object) =>
+    writeFileSync(join(home, id, name), encodeChecked({ clusterId: CLUSTER_ID, ...contents }));
+  const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [] };
+
+  beforeEach(async () => {
+    await writeDamaged('n1', NEW, 0);
+    await writeDamaged('n2', NEW, 3);
+  });
+
+  it('are joined without a promise that nothing is lost', async () => {
+    expect(describeChoice(await plan())).toEqual([
+      expect.stringContaining('can be rebuilt from the intact records: up to entry 5 of term 2'),
+      'No later entry was found. If there were any, they are lost.',
+    ]);
+  });
+
+  it.each([
+    ['other-history', { life: '1'.repeat(16) }],
+    ['distrusted', { outdated: { cause: 'older-disk', peer: 'n2' } }],
+  ])('are not joined for the reason %s', async (kind, own) => {
+    writeChecked('n1', DISK_FILE, { history, ...own });
+    expect(await recover()).toEqual(['112', 1, kind]);
+    expect(describeUnusedRecords(await plan()).join('\n')).toMatch(/^1 readable entry stays behind.*\nThe log of n1 is not used/);
+  });
+
+  it('are not joined if their lineages differ behind the damage', async () => {
+    for (const [name, id] of ['n1', 'n2'].entries()) writeChecked(id, PEER_DISKS_FILE, { peers: {}, lineage: [[2, 3, 4, name]] });
+    expect(await recover()).toEqual(['112', 2, 'contradiction']);
+  });
+
+  it('do without a quarantined file that is from an earlier repair, or cannot be read', async () => {
+    await startAndStopNode(join(home, 'n1'), 'n1');
+    const quarantine = join(home, 'n1', 'quarantine');
+    const [name = ''] = readdirSync(quarantine);
+    renameSync(join(quarantine, name), join(quarantine, name.replace(/\d+/, '3')));
+    mkdirSync(join(quarantine, name));
+    expect(await recover()).toEqual(['112', 1, 'earlier-repair', 'read-error']);
+  });
+});

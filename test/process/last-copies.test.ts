@@ -1,0 +1,91 @@
+/** Commands that stop a local node first save the data that it has only in memory. */
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
+import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
+import { embeddedCluster } from './embedded-cluster.ts';
+import { testCluster } from './in-home.ts';
+import { runCommand } from './run-command.ts';
+
+type Folders = { readonly home: string; readonly dir: string };
+
+const cli = ({ home }: Folders, line: string) =>
+  runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
+const deleteLog = ({ dir }: Folders, id: string) => rmSync(join(clusterFilePaths.data(dir, id), 'wal', '00000001.log'));
+const listBackups = ({ home }: Folders) =>
+  readdirSync(home).flatMap((name) => (name.endsWith('.backup') ? join(home, name) : []));
+
+async function nodeWithoutLog() {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key last-copy');
+  deleteLog(cluster, 'n1');
+  return cluster;
+}
+
+it.each([
+  ['stop', 0],
+  ['fault restart n1', 1],
+])('%s saves the only node, and prints the lines that bring its keys back', async (line, exit) => {
+  const cluster = await nodeWithoutLog();
+  const stopped = await cli(cluster, line);
+  expect(stopped.exit).toBe(exit);
+  expect(listBackups(cluster).map((file) => statSync(file).mode & 0o777)).toEqual([0o600]);
+  for (const [, advised = ''] of stopped.err.matchAll(/^ +raftkv-tui ((?:restore|start) .*)/gm))
+    expect(await cli(cluster, advised)).toMatchObject({ exit: 0 });
+  expect((await cli(cluster, 'get key')).out).toContain('last-copy');
+});
+
+it('saves it after its console was killed, and start then warns of deleted data folders', async () => {
+  const cluster = await nodeWithoutLog();
+  await cleanUpClusterAfterConsole(cluster.dir, 'console', true);
+  expect(listBackups(cluster)).toHaveLength(1);
+  rmSync(clusterFilePaths.data(cluster.dir, 'n1'), { recursive: true });
+  expect(await cli(cluster, 'start --detach')).toMatchObject({
+    exit: 0,
+    out: expect.stringContaining('started empty'),
+    err: expect.stringContaining('the store is empty'),
+  });
+});
+
+it('warns a script of a node that it cannot save, and stops it', async () => {
+  const cluster = await nodeWithoutLog();
+  await cli(cluster, 'fault pause n1');
+  expect(await cli(cluster, 'stop')).toMatchObject({
+    exit: 0,
+    out: 'stopped n1 of default\n',
+    err: expect.stringContaining('could not be saved'),
+  });
+});
+
+it('saves nothing while a majority serves, and never advises a restore over an intact disk', async () => {
+  const cluster = await embeddedCluster();
+  const leader = await cluster.leader();
+  const [first = '', second = ''] = cluster.ids.filter((id) => id !== leader);
+  deleteLog(cluster, first);
+  expect((await saveLastCopies(cluster.dir, null)).saved).toEqual([]);
+  deleteLog(cluster, second);
+  expect((await saveLastCopies(cluster.dir, [leader])).saved).toEqual([]);
+  const { notes, saved } = await saveLastCopies(cluster.dir, null);
+  expect(saved.map(({ node }) => node)).toEqual([first, second]);
+  expect(notes.join('\n')).toMatch(/restore \S+ 3 .*--cluster default-2/);
+  expect(notes.join('\n')).not.toContain('--yes');
+});
+
+it('overwrites no file, and tries a second place before it gives up', async () => {
+  const cluster = await embeddedCluster({ nodes: 1 });
+  deleteLog(cluster, 'n1');
+  const stamp = vi.spyOn(Date.prototype, 'toISOString').mockReturnValue('now');
+  vi.stubEnv('TMPDIR', cluster.dir);
+  onTestFinished(() => {
+    stamp.mockRestore();
+    vi.unstubAllEnvs();
+  });
+  const taken = join(cluster.home, 'default-n1-now.backup');
+  writeFileSync(taken, 'mine');
+  const [{ file = '' } = {}] = (await saveLastCopies(cluster.dir, null)).saved;
+  expect(dirname(file)).toBe(cluster.dir);
+  expect((await saveLastCopies(cluster.dir, null)).failures).toEqual([expect.stringMatching(/EEXIST.*EEXIST/)]);
+  expect([readFileSync(taken, 'utf8'), existsSync(file)]).toEqual(['mine', true]);
+});
