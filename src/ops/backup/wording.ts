@@ -54,7 +54,9 @@ export function describeChoice(plan: AnyPlan): readonly string[] {
 function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {
   const { intact, isJoined = false, leftBehind = 0, nodes = [] } = plan;
   if (isJoined)
-    return leftBehind === 0 ? 'No later entry was found. If there were any, they are lost.' : 'Later entries are lost.';
+    return leftBehind === 0
+      ? 'No intact later entry was found. If there were later ones, they are lost.'
+      : 'Any later entries are lost.';
   if (losesNothing(plan)) return 'No acknowledged write is lost.';
   const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
   const fate = listUnreadable(nodes).length === 0 ? 'lost' : 'left out';

@@ -33,9 +33,9 @@ export interface ReadableFolder {
   readonly facts: DiskFacts;
   readonly snapshot: SnapshotMetadata | null;
   readonly repairFrom: number | null;
-  /** False if its node has halted, is out of date or has diverged. */
-  readonly isTrusted: boolean;
-  /** Whether there may be records behind damage, in the log or in quarantine. */
+  /** Null unless its node has halted, is out of date or has diverged. */
+  readonly problem: string | null;
+  /** Whether damage has cut the log short. The later records may still be in its files or in quarantine. */
   readonly hasLostEntries: boolean;
 }
 
@@ -85,7 +85,7 @@ function describeFolder(
   const snapshot = found.snapshot?.snapshot ?? null;
   return {
     remains: { id, state, last, term: Math.max(hardState?.term ?? 0, last.term), problem },
-    folder: { dir, owner, facts, snapshot, repairFrom, isTrusted: problem === null, hasLostEntries },
+    folder: { dir, owner, facts, snapshot, repairFrom, problem, hasLostEntries },
   };
 }
 

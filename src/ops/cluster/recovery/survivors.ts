@@ -3,11 +3,10 @@
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
-import { BEFORE_FIRST_LOG_ENTRY } from '../../../store/raft/log/log.ts';
 import { type ReadableFolder, type ReplayableLog, readFolder, type SurvivingNodeData } from './folder-facts.ts';
-import { joinDisks, NO_JOIN } from './join/join-disks.ts';
+import { improveByJoins } from './join/joined-plan.ts';
 import { describeUnusedRecords, type UnusedRecords } from './join/unused-records.ts';
-import { type DiskFacts, hasIntactQuorum, idsOf, losesNothing, Obstacle, planRecovery, type RecoveryPlan } from './plan.ts';
+import { type DiskFacts, hasIntactQuorum, idsOf, Obstacle, planRecovery, type RecoveryPlan } from './plan.ts';
 import { readStoppedNodeData } from './stopped-node.ts';
 
 const CONFLICT_ADVICE = 'Compare them with raftkv-tui inspect, and move the wrong data folder aside.';
@@ -17,7 +16,7 @@ export interface FolderPlan extends RecoveryPlan, UnusedRecords {
   readonly nodes: readonly SurvivingNodeData[];
   /** The data of `best`. */
   readonly source: ReplayableLog;
-  /** Whether `source` has entries from behind damage. */
+  /** Whether `source` has entries from after the damage. */
   readonly isJoined: boolean;
 }
 
@@ -38,40 +37,11 @@ export async function planFromFolders(
     nodes.push(remains);
     if (folder !== null) folders.push(folder);
   }
-  const { plan, joinedLog, ...unused } = await planWithJoin(folders);
+  const { plan, joinedLog, ...unused } = await improveByJoins(planOrRefuse(folders.map(({ facts }) => facts)), folders);
   const { best } = plan;
   if (best === null) throw new ClusterError(explainMissingLog(nodes, unused, adviseWithoutData(members.length, clusterFlags)));
   const source = joinedLog ?? (await readStoppedNodeData(dirs.get(best.id) ?? ''));
   return { ...plan, ...unused, best, nodes, source, isJoined: joinedLog !== null };
-}
-
-async function planWithJoin(
-  folders: readonly ReadableFolder[],
-): Promise<UnusedRecords & { readonly plan: RecoveryPlan; readonly joinedLog: ReplayableLog | null }> {
-  const disks = folders.map(({ facts }) => facts);
-  const plain = planOrRefuse(disks);
-  const { joined, limits, countNewerThan } = losesNothing(plain) ? NO_JOIN : await joinDisks(folders, plain.best);
-  const unjoined = {
-    plan: plain,
-    joinedLog: null,
-    limits,
-    leftBehind: countNewerThan(plain.best?.last ?? BEFORE_FIRST_LOG_ENTRY),
-  };
-  if (joined === null) return unjoined;
-  const plan = planUnlessInConflict([...disks, joined.facts]);
-  if (plan?.best !== joined.facts) return { ...unjoined, limits: [...limits, { kind: 'contradiction' }] };
-  const longer = plan.longer.filter(({ id }) => id !== joined.facts.id);
-  return { plan: { ...plan, longer }, joinedLog: joined.log, limits, leftBehind: countNewerThan(joined.log.last) };
-}
-
-/** A conflict that lies behind the damage only prevents the join. */
-function planUnlessInConflict(disks: readonly DiskFacts[]): RecoveryPlan | null {
-  try {
-    return planRecovery(disks, CONFLICT_ADVICE);
-  } catch (error) {
-    if (error instanceof Obstacle) return null;
-    throw error;
-  }
 }
 
 /** `lastResort` discards the folders, so it is left out while one of them may be intact. */
@@ -84,7 +54,7 @@ function explainMissingLog(nodes: readonly SurvivingNodeData[], unused: UnusedRe
   }
   if (nodes.every(({ state }) => state !== 'damaged'))
     return [`No disk has any data left. ${lastResort}`, ...problems].join('\n');
-  const summary = 'Nothing was changed: no disk has a usable snapshot, or the first entry of the log.';
+  const summary = 'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
   return [summary, ...describeUnusedRecords(unused), lastResort, ...problems].join('\n');
 }
 

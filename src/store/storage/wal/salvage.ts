@@ -1,7 +1,9 @@
 /** Finds the valid records of a log on both sides of any damage. Only `recover` uses it (docs/decisions/0013-recovery.md). */
+
 import { asLogIndex, asTerm, type Term } from '../../../base/brand.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
 import type { LogEntryId, SnapshotMetadata } from '../../raft/stored-state.ts';
+import { isAllZeros } from '../bytes.ts';
 import { StorageError } from '../storage-error.ts';
 import {
   findNextLogRecordHeader,
@@ -15,6 +17,8 @@ import { viewOf } from './scan.ts';
 import type { LoadedLogSegment } from './scan-result.ts';
 import {
   decodeLogSegmentHeader,
+  encodeLogSegmentHeader,
+  FIRST_LOG_SEGMENT_HEADER,
   LOG_SEGMENT_HEADER_BYTES,
   type LogSegmentHeader,
   logSegmentChecksumSeed,
@@ -41,17 +45,25 @@ export interface SalvagedEntry extends LogEntryId {
   readonly commitHint: number;
 }
 
-/** Yields the entries in the order in which they were written, including those that later ones have replaced. */
+/** `lost-header`: the segment's records cannot be verified. `other-log`: it continues another copy of the record before it. */
+export interface SegmentProblem {
+  readonly kind: 'lost-header' | 'other-log';
+  readonly path: string;
+}
+
+/** Yields the entries in the order of the files, including those that later ones have replaced. */
 export function* salvageEntries(
   segments: Iterable<LoadedLogSegment>,
   owner: StorageOwner,
   snapshot: SnapshotMetadata | null,
+  onProblem: (problem: SegmentProblem) => void,
 ): Generator<SalvagedEntry> {
   const chain = new Chain();
   for (const { bytes, file } of segments) {
     const headerBytes = undoFlippedBit(bytes.subarray(0, LOG_SEGMENT_HEADER_BYTES));
     const header = decodeLogSegmentHeader(headerBytes, file, owner);
     if (!(header instanceof StorageError)) {
+      if (chain.isContradictedBy(header)) onProblem({ kind: 'other-log', path: file });
       yield chain.beginSegment(header);
       yield* salvageSegment(bytes, logSegmentChecksumSeed(headerBytes), chain);
     } else if (header.kind === 'corrupt') {
@@ -59,6 +71,7 @@ export function* salvageEntries(
       chain.break();
       const seed = findLostSeed(bytes, owner, snapshot);
       if (seed !== null) yield* salvageSegment(bytes, seed, chain);
+      else if (!isAllZeros(bytes, 0, bytes.length)) onProblem({ kind: 'lost-header', path: file });
     }
   }
 }
@@ -77,17 +90,26 @@ function* salvageSegment(bytes: Buffer, seed: number, chain: Chain): Generator<S
 /** Follows the chain of header checksums, and knows the terms of the log as far back as that chain is unbroken. */
 class Chain {
   #checksum: number | null = null;
+  #lastRecord: LogRecordHeader | null = null;
   /** The first known entry of each term. */
   #terms: LogEntryId[] = [];
 
   break(): void {
     this.#checksum = null;
+    this.#lastRecord = null;
+  }
+
+  /** A segment names no life, so a folder that was copied over another can have segments of two. */
+  isContradictedBy({ isReset, last, previous }: LogSegmentHeader): boolean {
+    const namesLastRecord = this.#lastRecord?.index === last.index && this.#lastRecord.term === last.term;
+    return !isReset && namesLastRecord && previous !== this.#checksum;
   }
 
   beginSegment({ isReset, last, previous }: LogSegmentHeader): SalvagedEntry {
     const followsHole = isReset || previous !== this.#checksum;
     if (followsHole) this.#terms = [last];
     this.#checksum = previous;
+    this.#lastRecord = null;
     return { ...last, record: null, termBefore: undefined, followsHole, commitHint: isReset ? last.index : 0 };
   }
 
@@ -101,6 +123,7 @@ class Chain {
     const termBefore = this.#terms.at(-1)?.term;
     if (termBefore !== term) this.#terms.push({ index, term });
     this.#checksum = header.headerChecksum;
+    this.#lastRecord = header;
     return { index, term, record, termBefore, followsHole, commitHint: header.commitHint };
   }
 }
@@ -127,5 +150,7 @@ function findLostSeed(bytes: Buffer, owner: StorageOwner, snapshot: SnapshotMeta
   if (fitsRecords(recomputed)) return recomputed;
   const stored = logSegmentChecksumSeed(header);
   if (ownHeader.equals(header) && fitsRecords(stored)) return stored;
+  const ofFirstSegment = logSegmentChecksumSeed(encodeLogSegmentHeader(FIRST_LOG_SEGMENT_HEADER, owner));
+  if (fitsRecords(ofFirstSegment)) return ofFirstSegment;
   return snapshot === null ? null : findSeedOfEntry(bytes, { ...snapshot.last, time: snapshot.time });
 }

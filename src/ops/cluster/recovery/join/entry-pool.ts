@@ -15,8 +15,8 @@ interface KnownTerm {
   lowest: LogIndex;
   /** The entry after which the term began, if a disk proves that. */
   predecessor: LogEntryId | null;
-  /** Where each intact entry is packed, by its distance from the base. */
-  readonly places: Map<number, number>;
+  /** Where each intact entry is packed, by its distance from the base. The base itself is kept only to compare its copies. */
+  readonly positions: Map<number, number>;
 }
 
 export class EntryPool {
@@ -36,6 +36,7 @@ export class EntryPool {
   add(entry: SalvagedEntry): void {
     const { index, term, termBefore, record } = entry;
     const known = this.#noteTerm(entry);
+    if (index === this.base.index && record !== null) this.#keep(known, index, record);
     if (index <= this.base.index) return;
     const before = index === 1 ? asTerm(0) : termBefore;
     if (before !== undefined && before !== term) this.#notePredecessor(known, { index: asLogIndex(index - 1), term: before });
@@ -44,50 +45,51 @@ export class EntryPool {
 
   /**
    * Follows the proved links from `end` back to the index of the base. Returns the first entry of each term from that index on,
-   * or null if a link is missing.
+   * or null if a link is missing. A log that is committed up to the index of the base contains the base, which proves that link.
    */
-  traceBack(end: LogEntryId): readonly LogEntryId[] | null {
+  traceBack(end: LogEntryId, commitIndex: number): readonly LogEntryId[] | null {
     const terms: LogEntryId[] = [];
     let { index, term } = end;
     while (index >= this.base.index) {
       const known = this.#terms.get(term);
       assert(known !== undefined, 'the term of each end and predecessor is known');
       if (known.lowest <= this.base.index) return [{ index: this.base.index, term }, ...terms.reverse()];
-      if (known.predecessor?.index !== known.lowest - 1) return null;
+      const predecessor = known.predecessor ?? (commitIndex >= this.base.index ? this.base : null);
+      if (predecessor?.index !== known.lowest - 1) return null;
       terms.push({ index: known.lowest, term });
-      ({ index, term } = known.predecessor);
+      ({ index, term } = predecessor);
     }
     return null;
   }
 
   has(id: LogEntryId): boolean {
-    return this.#placeOf(id) !== undefined;
+    return this.#positionOf(id) !== undefined;
   }
 
   get(id: LogEntryId): LogEntry {
-    const place = this.#placeOf(id);
-    assert(place !== undefined, 'a joined log has no hole', () => id);
-    return this.#packed.get(place, id.index);
+    const position = this.#positionOf(id);
+    assert(position !== undefined, 'a joined log has no hole', () => id);
+    return this.#packed.get(position, id.index);
   }
 
   /** Counts the intact entries that were created after `last`. */
   countNewerThan(last: LogEntryId): number {
     let count = 0;
-    for (const [term, { places }] of this.#terms) {
-      if (term > last.term) count += places.size;
+    for (const [term, { positions }] of this.#terms) {
+      if (term > last.term) count += positions.size - Number(positions.has(0));
     }
-    for (const distance of this.#terms.get(last.term)?.places.keys() ?? []) {
+    for (const distance of this.#terms.get(last.term)?.positions.keys() ?? []) {
       if (this.base.index + distance > last.index) count += 1;
     }
     return count;
   }
 
-  #placeOf({ index, term }: LogEntryId): number | undefined {
-    return this.#terms.get(term)?.places.get(index - this.base.index);
+  #positionOf({ index, term }: LogEntryId): number | undefined {
+    return this.#terms.get(term)?.positions.get(index - this.base.index);
   }
 
   #noteTerm({ index, term }: LogEntryId): KnownTerm {
-    const known = this.#terms.get(term) ?? { lowest: index, predecessor: null, places: new Map() };
+    const known = this.#terms.get(term) ?? { lowest: index, predecessor: null, positions: new Map() };
     this.#terms.set(term, known);
     if (index < known.lowest) known.lowest = index;
     if (known.predecessor !== null && index <= known.predecessor.index) this.conflictAt ??= index;
@@ -101,14 +103,14 @@ export class EntryPool {
     this.#noteTerm(predecessor);
   }
 
-  #keep({ places }: KnownTerm, index: LogIndex, { source, at, header, time }: IntactRecord): void {
+  #keep({ positions }: KnownTerm, index: LogIndex, { source, at, header, time }: IntactRecord): void {
     const checksum = unseededBodyChecksum(source.bytes, at, header);
-    const place = places.get(index - this.base.index);
-    if (place === undefined) {
-      places.set(index - this.base.index, this.#packed.length);
+    const position = positions.get(index - this.base.index);
+    if (position === undefined) {
+      positions.set(index - this.base.index, this.#packed.length);
       this.#checksums.push(checksum);
       appendRecordTo(source, at, header, time, this.#packed, true);
-    } else if (this.#checksums[place] !== checksum) {
+    } else if (this.#checksums[position] !== checksum) {
       this.conflictAt ??= index;
     }
   }

@@ -25,8 +25,8 @@ export class LogFiles {
   }
 
   /**
-   * The log as it is, and as it was before the unfinished repair of the term `repairFrom`. The files of an earlier repair may be
-   * from another life of the cluster.
+   * The log as it is, and with the files put back that the unfinished repair of the term `repairFrom` has moved. Those of an earlier
+   * repair may be from another life of the cluster.
    */
   versions(repairFrom: number | null): readonly Iterable<LoadedLogSegment>[] {
     const present = this.#readWith([]);

@@ -17,6 +17,8 @@ export interface RebuiltLog {
   /** The first entry of each term, from the index of the base on. These and `commitIndex` may reach beyond `last`. */
   readonly terms: readonly LogEntryId[];
   readonly commitIndex: number;
+  /** Where the log ended on its disk. */
+  readonly end: LogEntryId;
   /** The last entry before the first one that is intact on no disk. */
   readonly last: LogEntryId;
 }
@@ -27,7 +29,8 @@ export function collectEntries(pool: EntryPool, entries: Iterable<SalvagedEntry>
   let commitHint = 0;
   for (const entry of entries) {
     pool.add(entry);
-    commitHint = Math.max(commitHint, entry.commitHint);
+    // The records after a hole may be older than those before it, if a repair has written those.
+    commitHint = Math.max(entry.followsHole ? 0 : commitHint, entry.commitHint);
     if (!entry.followsHole) ends.pop();
     ends.push({ index: entry.index, term: entry.term, commitIndex: Math.min(commitHint, entry.index) });
   }
@@ -37,8 +40,8 @@ export function collectEntries(pool: EntryPool, entries: Iterable<SalvagedEntry>
 /** Uses the latest end whose way back to the base is proved. Null if there is none. */
 export function rebuildLog(pool: EntryPool, disk: DiskFacts, ends: readonly LogEnd[]): RebuiltLog | null {
   for (const end of ends.toReversed()) {
-    const terms = pool.traceBack(end);
-    if (terms !== null) return { disk, terms, commitIndex: end.commitIndex, last: findLastIntact(pool, terms, end) };
+    const terms = pool.traceBack(end, end.commitIndex);
+    if (terms !== null) return { disk, terms, end, commitIndex: end.commitIndex, last: findLastIntact(pool, terms, end) };
   }
   return null;
 }
@@ -96,14 +99,14 @@ export function rankLogs(logs: readonly RebuiltLog[], committed: Committed): rea
   return logs
     .filter(({ last }) => last.index >= Math.min(committed.commitIndex, committed.last.index))
     .filter((log) => agreeAt(Math.min(committed.commitIndex, log.last.index), log, committed))
-    .sort((a, b) => compareEnds(b.last, a.last));
+    .sort((a, b) => compareEnds(b.end, a.end));
 }
 
 /**
  * Whether `log` has every entry of `best` that may have been committed. A newer term does not prove that, because a still newer
  * leader, of which no record is left, may have committed the older entries (Raft, figure 8).
  */
-export function keepsAllOf(log: RebuiltLog, best: DiskFacts, committed: Committed): boolean {
+export function keepsCommittedOf(log: RebuiltLog, best: DiskFacts, committed: Committed): boolean {
   const endsInSnapshot = termAt(log, best.last.index) === null;
   if (endsInSnapshot) return true;
   if (log.last.index >= best.last.index && agreeAt(best.last.index, log, best)) return true;

@@ -1,36 +1,48 @@
-/** Says which readable records a recovery leaves behind, and why. */
+/** Says which intact records a recovery leaves behind, and why. */
 import { formatCountWithNoun } from '../../../../base/text/wording.ts';
-import type { JoinLimit } from './join-disks.ts';
+import type { SegmentProblem } from '../../../../store/storage/wal/salvage.ts';
+import type { UnusedFile } from './log-files.ts';
+
+export type SkipReason =
+  | UnusedFile
+  | SegmentProblem
+  | { readonly kind: 'other-history' | 'unproved-replacement'; readonly id: string }
+  | { readonly kind: 'distrusted'; readonly id: string; readonly problem: string }
+  | { readonly kind: 'contradiction' };
 
 export interface UnusedRecords {
   /** The number of intact entries that are newer than the recovered log. */
   readonly leftBehind: number;
-  readonly limits: readonly JoinLimit[];
+  readonly reasons: readonly SkipReason[];
 }
 
-export function describeUnusedRecords({ leftBehind, limits }: UnusedRecords): readonly string[] {
-  const reasons = [...new Set(limits.map(describeLimit))];
-  if (leftBehind === 0) return reasons;
-  const entries = formatCountWithNoun(leftBehind, 'readable entry stays', 'readable entries stay');
+export function describeUnusedRecords({ leftBehind, reasons }: UnusedRecords): readonly string[] {
+  const sentences = [...new Set(reasons.map(describeReason))];
+  if (leftBehind === 0) return sentences;
+  const entries = formatCountWithNoun(leftBehind, 'intact entry stays', 'intact entries stay');
   return [
     `${entries} behind in the old data. An entry can be used only if all entries before it are intact, and their order is proved.`,
-    ...reasons,
+    ...sentences,
   ];
 }
 
-function describeLimit(limit: JoinLimit): string {
-  switch (limit.kind) {
+function describeReason(reason: SkipReason): string {
+  switch (reason.kind) {
     case 'contradiction':
       return 'The damaged logs are not joined, because the disks contradict each other. One of them may be from a rehearsal.';
     case 'distrusted':
-      return `The log of ${limit.id} is not used to fill holes, because that node has halted, is out of date or has diverged.`;
+      return `The log of ${reason.id} is not used to fill holes: ${reason.problem}.`;
     case 'other-history':
-      return `The log of ${limit.id} is not used to fill holes, because nothing proves that it belongs to the same store.`;
+      return `The log of ${reason.id} is not used to fill holes, because nothing proves that it belongs to the same store.`;
     case 'unproved-replacement':
-      return `The newest entries of ${limit.id} are not used, because they would replace entries that may have been committed.`;
+      return `The newest entries of ${reason.id} are not used, because they would replace entries that may have been committed.`;
     case 'earlier-repair':
-      return `${limit.path} has files of an earlier repair. They are not used, because they may belong to another store.`;
+      return `${reason.path} has files of an earlier repair. They are not used, because they may belong to another store.`;
+    case 'lost-header':
+      return `The records of ${reason.path} are neither used nor counted, because they cannot be verified without its header.`;
+    case 'other-log':
+      return `The damaged logs are not joined, because ${reason.path} seems to be from another copy of that folder.`;
     case 'read-error':
-      return `${limit.path} is not used, because it cannot be read (${limit.error}).`;
+      return `${reason.path} is not used, because it cannot be read (${reason.error}).`;
   }
 }

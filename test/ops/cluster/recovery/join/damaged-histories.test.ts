@@ -1,7 +1,7 @@
 /** Damages the disks of seeded histories, and compares what `recover` makes of them with the logs that really existed. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../../src/base/random.ts';
 import { readFolder, replayLog } from '../../../../../src/ops/cluster/recovery/folder-facts.ts';
@@ -11,7 +11,7 @@ import { rangeQueryOf } from '../../../../../src/store/kv/range.ts';
 import { findNextLogRecordHeader, logRecordEnd } from '../../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../../../src/store/storage/wal/segment.ts';
 import { searchSize } from '../../../../support/search-size.ts';
-import { keyOf, type Member, pick, stateOf, WrittenHistory } from './written-history.ts';
+import { copyToFolder, keyOf, type Member, pick, stateOf, WrittenHistory } from './written-history.ts';
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1);
 const SECTOR_BYTES = 512;
@@ -50,14 +50,6 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
   );
 }
 
-function copyToFolder({ disk }: Member, folder: string) {
-  for (const path of disk.paths()) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), disk.peek(path) ?? '');
-  }
-  return join(folder, 'data');
-}
-
 /** Null if the cluster needs no recovery. */
 async function planBothWays({ members }: WrittenHistory) {
   const home = mkdtempSync(join(tmpdir(), 'raftkv-histories-'));
@@ -79,13 +71,16 @@ async function planBothWays({ members }: WrittenHistory) {
   }
 }
 
-function expectRealLog(history: WrittenHistory, { best, limits, source }: FolderPlan, label: string) {
+function expectRealLog(history: WrittenHistory, { best, reasons, source }: FolderPlan, label: string) {
   const log = history.logEndingWith(best.last) ?? expect.fail(`${label}: that entry never existed`);
   const everything = rangeQueryOf({ start: '' });
   expect([...source.entries], label).toEqual(log.slice(log.length - source.entries.length));
   expect(replayLog(source).range(everything), label).toEqual(stateOf(log).range(everything));
   expect(best.configuration, label).toEqual(history.configurationOf(log));
-  expect(limits, label).not.toContainEqual({ kind: 'contradiction' });
+  expect(
+    reasons.filter(({ kind }) => kind !== 'lost-header' && kind !== 'unproved-replacement'),
+    label,
+  ).toEqual([]);
 }
 
 function countCommitted(history: WrittenHistory, best: DiskFacts | null | undefined) {

@@ -1,20 +1,26 @@
 /** The traps of joining logs that are damaged in different places. */
+
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asNodeId } from '../../../../../src/base/brand.ts';
 import { describeChoice } from '../../../../../src/ops/backup/wording.ts';
 import { describeUnusedRecords } from '../../../../../src/ops/cluster/recovery/join/unused-records.ts';
 import { planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
+import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
 import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../../src/store/node/data/disk-files.ts';
+import { DIVERGENCE_FILE } from '../../../../../src/store/node/data/divergence-file.ts';
 import type { LogEntry } from '../../../../../src/store/raft/stored-state.ts';
 import { logRecordByteLength } from '../../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES } from '../../../../../src/store/storage/wal/segment.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from '../written-node.ts';
+import { copyToFolder, Member, stateOf } from './written-history.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const NEW = entriesOf([1, 1, 2, 2, 2]);
 const OVERWRITTEN = [...entriesOf([1, 1, 1]), ...NEW.slice(2)];
+const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [] };
 
 let home = '';
 beforeEach(() => {
@@ -35,8 +41,8 @@ const plan = () => planFromFolders(new Map(IDS.map((id) => [id, join(home, id)])
 /** The terms of the recovered log, the number of entries left behind, and the reasons. */
 async function recover(startsFirst = false) {
   if (startsFirst) for (const id of readdirSync(home)) await startAndStopNode(join(home, id), id);
-  const { leftBehind, limits, source } = await plan();
-  return [[...source.entries].map(({ term }) => term).join(''), leftBehind, ...limits.map(({ kind }) => kind)];
+  const { leftBehind, reasons, source } = await plan();
+  return [[...source.entries].map(({ term }) => term).join(''), leftBehind, ...reasons.map(({ kind }) => kind)];
 }
 
 describe.each([false, true])('joined logs (after a start: %s)', (startsFirst) => {
@@ -84,7 +90,6 @@ describe.each([false, true])('joined logs (after a start: %s)', (startsFirst) =>
 describe('two logs that could fill each other', () => {
   const writeChecked = (id: string, name: string, contents: object) =>
     writeFileSync(join(home, id, name), encodeChecked({ clusterId: CLUSTER_ID, ...contents }));
-  const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [] };
 
   beforeEach(async () => {
     await writeDamaged('n1', NEW, 0);
@@ -94,17 +99,17 @@ describe('two logs that could fill each other', () => {
   it('are joined without a promise that nothing is lost', async () => {
     expect(describeChoice(await plan())).toEqual([
       expect.stringContaining('can be rebuilt from the intact records: up to entry 5 of term 2'),
-      'No later entry was found. If there were any, they are lost.',
+      'No intact later entry was found. If there were later ones, they are lost.',
     ]);
   });
 
   it.each([
-    ['other-history', { life: '1'.repeat(16) }],
-    ['distrusted', { outdated: { cause: 'older-disk', peer: 'n2' } }],
-  ])('are not joined for the reason %s', async (kind, own) => {
+    ['other-history', { life: '1'.repeat(16) }, 2],
+    ['distrusted', { outdated: { cause: 'older-disk', peer: 'n2' } }, 1],
+  ])('are not joined for the reason %s', async (kind, own, leftBehind) => {
     writeChecked('n1', DISK_FILE, { history, ...own });
-    expect(await recover()).toEqual(['112', 1, kind]);
-    expect(describeUnusedRecords(await plan()).join('\n')).toMatch(/^1 readable entry stays behind.*\nThe log of n1 is not used/);
+    expect(await recover()).toEqual(['112', leftBehind, kind]);
+    expect(describeUnusedRecords(await plan()).join('\n')).toMatch(/^\d intact entr.* behind.*\nThe log of n1 is not used/);
   });
 
   it('are not joined if their lineages differ behind the damage', async () => {
@@ -119,5 +124,80 @@ describe('two logs that could fill each other', () => {
     renameSync(join(quarantine, name), join(quarantine, name.replace(/\d+/, '3')));
     mkdirSync(join(quarantine, name));
     expect(await recover()).toEqual(['112', 1, 'earlier-repair', 'read-error']);
+  });
+});
+
+describe('a log in small segments', () => {
+  const SEGMENT_BYTES = LOG_SEGMENT_HEADER_BYTES + 3 * logRecordByteLength(NEW[0] as LogEntry);
+  const segment = (number: number) => `/data/wal/0000000${number}.log`;
+
+  function append(member: Member, entries: readonly LogEntry[], committed = Number.POSITIVE_INFINITY) {
+    member.term = Math.max(9, member.opened.recovered.hardState.term);
+    for (const entry of entries) {
+      member.commit = Math.min(committed, entry.index - 1);
+      member.append([entry]);
+    }
+    member.close();
+    return member;
+  }
+  const write = (id: string, entries: readonly LogEntry[], committed?: number) =>
+    append(new Member(asNodeId(id), SEGMENT_BYTES), entries, committed);
+  const change = ({ disk }: Member, number: number, edit: (bytes: Buffer) => Uint8Array) =>
+    disk.put(segment(number), Buffer.from(edit(Buffer.from(disk.peek(segment(number)) ?? []))));
+  const flipHeaderBit = (member: Member, number: number) =>
+    change(member, number, (bytes) => bytes.map((byte, at) => (at === 20 ? byte ^ 1 : byte)));
+  const save = (member: Member) => copyToFolder(member, join(home, member.id));
+
+  it('does not take the commit index of a repair for that of the quarantined entries', async () => {
+    const all = entriesOf([1, 1, 2, 2, 2, 2, 2, 2]);
+    const n1 = write('n1', entriesOf([1, 1, 1, 1]), 2);
+    flipHeaderBit(n1, 2);
+    const repairing = new Member(n1.id, 50_000, n1.disk);
+    save(append(repairing, all.slice(2, 6)));
+    await writeDamaged('n2', all, 1, 7);
+    expect(await recover()).toEqual(['11222222', 0]);
+  });
+
+  it('is not continued by a segment from another life', async () => {
+    const entries = entriesOf([1, 1, 1, 1, 1]);
+    const n1 = write('n1', entries);
+    const other = write(
+      'n1',
+      entries.map((entry) => ({ ...entry, data: entry.data.replace('of', 'in') })),
+    );
+    change(n1, 2, () => other.disk.peek(segment(2)) as Buffer);
+    save(n1);
+    expect(await recover()).toEqual(['111', 2, 'other-log']);
+  });
+
+  it('is linked to its snapshot by the commit index', async () => {
+    const n1 = write('n1', NEW);
+    const { index, term, time } = NEW[1] as LogEntry;
+    const metadata = { last: { index, term }, time, configuration: { voters: IDS.map(asNodeId), outgoing: [], learners: [] } };
+    n1.call<unknown>((done) =>
+      n1.opened.snapshots.write(metadata, createSnapshotChunkSource(stateOf(NEW.slice(0, 2)), 1_000), done),
+    );
+    change(n1, 1, (bytes) => bytes.fill(0, 0, bytes.indexOf('k2')));
+    save(n1);
+    expect(await recover()).toEqual(['222', 0]);
+  });
+
+  it('says that a segment has lost its header', async () => {
+    const n1 = write('n1', NEW);
+    change(n1, 2, (bytes) => bytes.fill(0, 0, LOG_SEGMENT_HEADER_BYTES));
+    save(n1);
+    expect(await recover()).toEqual(['112', 0, 'lost-header']);
+  });
+
+  it.each(['has diverged', 'is an empty store of another life'])('is preferred to a disk that %s', async (kind) => {
+    const n1 = write('n1', NEW);
+    flipHeaderBit(n1, 1);
+    const noop: LogEntry = { ...(NEW[0] as LogEntry), kind: 'noop', data: '' };
+    const dirs = [save(n1), save(write('n2', kind === 'has diverged' ? NEW : [noop]))];
+    if (kind === 'has diverged') writeFileSync(join(dirs[1] ?? '', DIVERGENCE_FILE), '{}');
+    else
+      for (const [life, dir] of dirs.entries())
+        writeFileSync(join(dir, DISK_FILE), encodeChecked({ history, life: String(life).repeat(16) }));
+    expect((await plan()).best).toMatchObject({ id: 'n1', last: { index: 5 } });
   });
 });

@@ -2,6 +2,8 @@
  * A seeded history of Raft, written by the real storage to disks in memory. It has elections, overwritten entries, member changes,
  * and both local and installed snapshots. It remembers every log that has ever existed.
  */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../../../../src/base/brand.ts';
 import type { RandomSource } from '../../../../../src/base/random.ts';
 import { encodeKvCommand } from '../../../../../src/store/kv/command-text.ts';
@@ -30,7 +32,7 @@ export function stateOf(log: readonly LogEntry[]) {
 
 export class Member {
   readonly id: NodeId;
-  readonly disk = new CrashableMemoryDisk();
+  readonly disk: CrashableMemoryDisk;
   readonly #segmentBytes: number;
   opened: OpenedRaftLogStore;
   log: readonly LogEntry[] = [];
@@ -38,7 +40,8 @@ export class Member {
   commit = 0;
   snapshotIndex = 0;
 
-  constructor(id: NodeId, segmentBytes: number) {
+  constructor(id: NodeId, segmentBytes: number, disk = new CrashableMemoryDisk()) {
+    this.disk = disk;
     this.id = id;
     this.#segmentBytes = segmentBytes;
     this.opened = this.open();
@@ -66,7 +69,7 @@ export class Member {
   }
 
   append(entries: readonly LogEntry[], reset?: StoredSnapshot) {
-    const hardState = { term: asTerm(this.term), votedFor: null, repairFrom: null };
+    const hardState = { term: asTerm(this.term), votedFor: null, repairFrom: this.opened.recovered.hardState.repairFrom };
     this.call((done) =>
       this.opened.store.append({ hardState, entries, commit: asLogIndex(this.commit), ...(reset && { reset }) }, done),
     );
@@ -218,4 +221,12 @@ export class WrittenHistory {
     leader.commit = newest.index;
     this.committed = leader.log.slice(0, newest.index);
   }
+}
+
+export function copyToFolder({ disk }: Member, folder: string) {
+  for (const path of disk.paths()) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), disk.peek(path) ?? '');
+  }
+  return join(folder, 'data');
 }
