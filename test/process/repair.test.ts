@@ -87,7 +87,7 @@ describe('a single node whose log was damaged', () => {
     expect(refusal).toContain('raftkv-tui node --config FILE --accept-data-loss');
     const { out } = await runCommand(['doctor'], { RAFTKV_HOME: cluster.home });
     expect(out).toContain('quarantine/');
-    expect(out).toContain(`raftkv-tui node --config ${clusterFilePaths.config(dir, n1)} --accept-data-loss`);
+    expect(out).toContain('-> raftkv-tui recover');
 
     const node = spawn(process.execPath, [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, n1), '--accept-data-loss'], {
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -4,7 +4,7 @@
  */
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { errorMessageOf } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { poll } from '../../../base/wait.ts';
@@ -28,6 +28,7 @@ interface RunningMember {
   readonly id: NodeId;
   /** Null if the node is silent. */
   readonly status: MemberStatus | null;
+  readonly isPaused: boolean;
   readonly hasLostFiles: boolean;
 }
 
@@ -69,7 +70,7 @@ async function askMember(client: ClusterClient, dir: string, node: MemberWithPro
   const status = node.state === 'up' ? await askStatus(client, id) : null;
   // A node needs up to a second to notice a deletion, and a script may stop it sooner.
   const lacksLog = !mayHoldLog(clusterFilePaths.data(dir, id));
-  return { id, status, hasLostFiles: lacksLog || hasLostFiles(status?.halted ?? null) };
+  return { id, status, isPaused: node.state === 'paused', hasLostFiles: lacksLog || hasLostFiles(status?.halted ?? null) };
 }
 
 function hasServingMajority(members: readonly RunningMember[]): boolean {
@@ -90,15 +91,13 @@ async function saveEach(
   await Promise.all(members.map((member) => awaitHalt(client, member)));
   const saved: SavedCopy[] = [];
   const failures: string[] = [];
-  for (const { id, status } of members) {
-    const fail = (reason: string): void =>
-      void failures.push(`${id} has lost its files, and the data in its memory could not be saved: ${reason}`);
-    if (status === null) fail('it does not answer');
-    else
-      await saveNodeAnywhere(client, dir, id).then(
-        (copy) => saved.push(copy),
-        (error: unknown) => fail(errorMessageOf(error)),
-      );
+  for (const { id, isPaused } of members) {
+    try {
+      if (isPaused) throw new ClusterError('it is paused');
+      saved.push(await saveNodeAnywhere(client, dir, id));
+    } catch (error) {
+      failures.push(`${id} has lost its files, and the data in its memory could not be saved: ${errorMessageOf(error)}`);
+    }
   }
   return { saved, failures, notes: [...saved.map(describeSaved), ...adviseRestore(dir, config, saved)] };
 }
