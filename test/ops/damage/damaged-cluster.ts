@@ -15,7 +15,7 @@ import { findCluster } from '../../../src/ops/cluster/files/find-cluster.ts';
 import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
 import { findBestElectionCandidate, isServingLeader, readNodeStatuses } from '../../../src/ops/cluster/launch/wait-for-leader.ts';
 import { createLocalClusterClient } from '../../../src/ops/cluster/local-client.ts';
-import type { NodeProbe } from '../../../src/store/node/host.ts';
+import type { NodeHost, NodeProbe } from '../../../src/store/node/host.ts';
 import { type MemberStatus, whyNotServing } from '../../../src/store/replica/status.ts';
 import { ids, until } from '../../process/in-home.ts';
 import { runCommand } from '../../process/run-command.ts';
@@ -33,6 +33,15 @@ const SMALL_SEGMENTS: NodeProbe = {
   onDrop: () => {},
   onBug: (error) => void Promise.reject(error),
 };
+
+/** A start chooses the segments that it reads by their usual size. Only the zeros that it writes ahead are fewer. */
+const QUICK_HOST: Partial<NodeHost> = {
+  hasMetrics: false,
+  probe: { ...SMALL_SEGMENTS, adjustStorage: (options) => ({ ...options, limits: { aheadBytes: 512 } }) },
+};
+
+const refusesAllPeers = ({ links }: MemberStatus) =>
+  links.length > 0 && links.every(({ refusedCopy }) => refusedCopy !== undefined);
 
 export class DamagedCluster extends NodeGroup {
   readonly home: string;
@@ -108,7 +117,7 @@ export class DamagedCluster extends NodeGroup {
     this.refusals.clear();
     for (const id of this.ids.toReversed().filter((each) => !this.running.has(each))) {
       rmSync(clusterFilePaths.process(this.dir, id), { force: true });
-      await this.startNode(id).catch((error) => this.#noteRefusal(id, errorMessageOf(error)));
+      await this.startNode(id, { host: QUICK_HOST }).catch((error) => this.#noteRefusal(id, errorMessageOf(error)));
     }
   }
 
@@ -130,7 +139,7 @@ export class DamagedCluster extends NodeGroup {
         if (statuses.length < this.running.size) return null;
         const able = statuses.filter((status) => whyNotServing(status) === null);
         if (statuses.some(isServingLeader)) return able.length === statuses.length && 'serves';
-        if (able.length < majority(this.ids.length)) return 'halts';
+        if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers)) return 'halts';
         const candidate = findBestElectionCandidate(statuses, this.ids.length);
         if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS) return null;
         campaignedAt = performance.now();

@@ -39,14 +39,15 @@ export interface ReadableFolder {
   readonly hasLostEntries: boolean;
 }
 
+export interface FolderReading {
+  readonly remains: SurvivingNodeData;
+  readonly folder: ReadableFolder | null;
+}
+
 export type ReplayableLog = Pick<DataDirectoryInspection, 'snapshot' | 'entries' | 'last'>;
 
 /** Keeps neither the log nor the keys in memory. Rejects only if the node is running. */
-export async function readFolder(
-  id: string,
-  dir: string,
-  members: readonly string[],
-): Promise<{ readonly remains: SurvivingNodeData; readonly folder: ReadableFolder | null }> {
+export async function readFolder(id: string, dir: string, members: readonly string[]): Promise<FolderReading> {
   try {
     return describeFolder(id, await readStoppedNodeData(dir), members);
   } catch (error) {
@@ -56,11 +57,7 @@ export async function readFolder(
   }
 }
 
-function describeFolder(
-  id: string,
-  found: DataDirectoryInspection,
-  members: readonly string[],
-): { readonly remains: SurvivingNodeData; readonly folder: ReadableFolder } {
+function describeFolder(id: string, found: DataDirectoryInspection, members: readonly string[]): FolderReading {
   const { dir, hardState, last, owner } = found;
   const { disk: files, life, problem } = readCondition(found);
   const repairFrom = hardState?.repairFrom ?? null;

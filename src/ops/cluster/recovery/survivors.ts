@@ -3,9 +3,10 @@
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
-import { type ReadableFolder, type ReplayableLog, readFolder, type SurvivingNodeData } from './folder-facts.ts';
+import { type FolderReading, type ReplayableLog, readFolder, type SurvivingNodeData } from './folder-facts.ts';
 import { improveByJoins } from './join/joined-plan.ts';
 import { describeUnusedRecords, type UnusedRecords } from './join/unused-records.ts';
+import { markMutualRefusals } from './mutual-refusals.ts';
 import { type DiskFacts, hasIntactQuorum, idsOf, Obstacle, planRecovery, type RecoveryPlan } from './plan.ts';
 import { readStoppedNodeData } from './stopped-node.ts';
 
@@ -29,14 +30,12 @@ export async function planFromFolders(
   members: readonly string[],
   clusterFlags?: TypedFlags,
 ): Promise<FolderPlan> {
-  const nodes: SurvivingNodeData[] = [];
-  const folders: ReadableFolder[] = [];
+  const readings: FolderReading[] = [];
   // Only one folder is in memory at a time, since each may need as much as a node.
-  for (const [id, dir] of dirs) {
-    const { remains, folder } = await readFolder(id, dir, members);
-    nodes.push(remains);
-    if (folder !== null) folders.push(folder);
-  }
+  for (const [id, dir] of dirs) readings.push(await readFolder(id, dir, members));
+  const judged = markMutualRefusals(readings);
+  const nodes = judged.map(({ remains }) => remains);
+  const folders = judged.flatMap(({ folder }) => folder ?? []);
   const { plan, joinedLog, ...unused } = await improveByJoins(planOrRefuse(folders.map(({ facts }) => facts)), folders);
   const { best } = plan;
   if (best === null) throw new ClusterError(explainMissingLog(nodes, unused, adviseWithoutData(members.length, clusterFlags)));

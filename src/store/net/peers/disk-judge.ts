@@ -12,6 +12,7 @@ import { listMemberIds, tallyVotes } from '../../raft/quorum.ts';
 import { isVerdict } from '../../replica/halt.ts';
 import {
   type DiskClaim,
+  type DiskHistory,
   type DiskPosition,
   type DiskRefusal,
   type DiskReport,
@@ -177,6 +178,11 @@ function continues(known: KnownDisk, claim: DiskClaim): boolean {
   // A history that begins after the known run was shortened.
   const hasRun = same === undefined ? next !== undefined : same.id === run.id;
   return hasRun && isAtLeast(next ?? claim.last, known);
+}
+
+/** Whether the disk has begun another run in place of the known one, so that it can never continue what is known. */
+export function hasReplacedRun({ disk, run }: KnownDisk, history: DiskHistory): boolean {
+  return history.disk === disk && history.runs.some(({ id, number }) => number === run?.number && id !== run.id);
 }
 
 /** Returns what to remember once an admitted process has shown that its disk is at `position`. */

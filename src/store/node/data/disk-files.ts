@@ -107,11 +107,17 @@ export function readOwnDisk(files: FileReader, dataDir: string): OwnDisk | undef
 export const readVerdict = (files: FileReader, dataDir: string): Halt | undefined => readOwnDisk(files, dataDir)?.outdated;
 
 /** The lineage that a stopped node has stored; empty if there is none. */
-export function readLineage(files: FileReader, dataDir: string): Lineage {
+export const readLineage = (files: FileReader, dataDir: string): Lineage => readStoredPeers(files, dataDir)?.lineage ?? [];
+
+/** What a stopped node remembers of a member's disk. */
+export const readKnownDisk = (files: FileReader, dataDir: string, member: NodeId): KnownDisk | undefined =>
+  readStoredPeers(files, dataDir)?.peers[member];
+
+function readStoredPeers(files: FileReader, dataDir: string): z.infer<ReturnType<typeof peerDisksSchema>> | null {
   try {
-    return peerDisksSchema().parse(decodeChecked(files.read(join(dataDir, PEER_DISKS_FILE)))).lineage ?? [];
+    return peerDisksSchema().parse(decodeChecked(files.read(join(dataDir, PEER_DISKS_FILE))));
   } catch {
-    return [];
+    return null;
   }
 }
 

@@ -12,20 +12,9 @@ import { clusterFilePaths } from '../../../src/ops/cluster/files/directory.ts';
 import { readFolder, replayLog } from '../../../src/ops/cluster/recovery/folder-facts.ts';
 import { moveDataAside } from '../../../src/ops/cluster/recovery/replace-data.ts';
 import { planFromFolders } from '../../../src/ops/cluster/recovery/survivors.ts';
-import { RUNS_LONG_SEARCHES } from '../../support/search-size.ts';
 import { ACCIDENTS, FILES, SNAPSHOT_FILES } from './accidents.ts';
 import { DamagedCluster, KEY_COUNT } from './damaged-cluster.ts';
 
-const SAMPLE = [
-  'first segment, a flipped bit at the start, on 1 of 1',
-  'middle segment, a flipped bit in the middle, on 1 of 1',
-  'all segments, deletion, on 1 of 1',
-  'format.json, zero length, on 1 of 1',
-  'first segment, a flipped bit in the middle, on 1 of 3 with snapshots',
-  'all segments, a flipped bit at the start, on 3 of 3 with snapshots',
-  'both votes, deletion, on 1 of 3 with snapshots',
-  'both votes, an older version, on 2 of 3 with snapshots',
-];
 const MAX_ROUNDS_OF_ADVICE = 3;
 const EXIT_CANNOT_START = 78;
 
@@ -36,12 +25,12 @@ function listCells(size: number, hasSnapshots: boolean) {
   for (const [kind, findFiles] of Object.entries({ ...FILES, ...(hasSnapshots && SNAPSHOT_FILES) }))
     for (const [accident, apply] of Object.entries(ACCIDENTS))
       for (let count = 1; count <= size; count += 1) {
-        const name = `${kind}, ${accident}, on ${count} of ${size}${hasSnapshots ? ' with snapshots' : ''}`;
+        const name = `${kind}, ${accident}, on ${count} of ${size}`;
         const destroysEntries =
           kind === 'all snapshots' || (kind.includes('segment') && accident !== 'a flipped bit at the start');
         cells.push({ name, findFiles, apply, count, mayLoseKeys: destroysEntries && count === size });
       }
-  return cells.filter(({ name }) => RUNS_LONG_SEARCHES || SAMPLE.includes(name));
+  return cells;
 }
 
 async function predictByInspect(cluster: DamagedCluster, id: string): Promise<Start> {
@@ -116,13 +105,11 @@ class Operator {
   }
 }
 
-const CLUSTERS = [1, 3].flatMap((size) =>
-  [false, true].map((hasSnapshots) => ({ size, hasSnapshots, cells: listCells(size, hasSnapshots) })),
-);
-
-describe.each(CLUSTERS.filter(({ cells }) => cells.length > 0))(
-  'a cluster of $size (snapshots: $hasSnapshots)',
-  ({ cells, hasSnapshots, size }) => {
+/** Defines the tests of one cluster: all of them, or those that `sample` names. Several files call it, so that they run in parallel. */
+export function defineMatrix(size: number, hasSnapshots: boolean, sample: readonly string[] | null) {
+  const isWanted = (name: string) => sample === null || sample.includes(name);
+  const cells = listCells(size, hasSnapshots).filter(({ name }) => isWanted(name));
+  describe(`a cluster of ${size} ${hasSnapshots ? 'with' : 'without'} snapshots`, () => {
     let cluster: DamagedCluster;
     beforeAll(async () => {
       cluster = await DamagedCluster.create(size, hasSnapshots);
@@ -154,7 +141,7 @@ describe.each(CLUSTERS.filter(({ cells }) => cells.length > 0))(
       if (keys < KEY_COUNT) expect(operator.announcement).toMatch(/are lost|Restore a backup/);
     });
 
-    it.each(['truncation', 'zero length', 'deletion'].slice(RUNS_LONG_SEARCHES ? 0 : -1))(
+    it.each(['truncation', 'zero length', 'deletion'].filter((accident) => isWanted(`cluster.json, ${accident}`)))(
       'cluster.json, %s',
       async (accident) => {
         ACCIDENTS[accident]?.(clusterFilePaths.cluster(cluster.dir), '');
@@ -167,5 +154,5 @@ describe.each(CLUSTERS.filter(({ cells }) => cells.length > 0))(
         expect([await cluster.serves(), await cluster.countKeys()]).toEqual([true, KEY_COUNT]);
       },
     );
-  },
-);
+  });
+}
