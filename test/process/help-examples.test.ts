@@ -43,8 +43,8 @@ it('runs every line that shows no output, or lists it with a reason', () => {
 });
 
 it('runs every page that shows the output of its commands', () => {
-  // test/executable/servers.test.ts runs the scripts of the last one.
-  const followed = [...GUIDE_PAGES, ...OPERATOR_PAGES, 'docs/operate/executable.md'];
+  // test/executable/servers.test.ts and test/docs/restart-scripts.test.ts run the scripts of the last two.
+  const followed = [...GUIDE_PAGES, ...OPERATOR_PAGES, 'docs/operate/executable.md', 'docs/operate/containers.md'];
   const others = MANUAL_PAGES.filter((page) => !followed.includes(page));
   expect(others.filter((page) => parseExamples(readPage(page)).length > 0)).toEqual([]);
 });
