@@ -21,7 +21,7 @@ import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
 import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
-import { describeMisleadingBackupName } from '../transfer/misleading-name.ts';
+import { describeMissingCompression } from '../transfer/misleading-name.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
@@ -64,7 +64,7 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
       ...(made.kept !== null && { kept: made.kept }),
       seconds,
     };
-    const warning = describeMisleadingBackupName(path);
+    const warning = describeMissingCompression('backup', path);
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
     if (made.kept !== null) io.err.write(`${escapeForTerminal(warnOfKept(path, made.kept))}\n`);
     const warnings = [...staleNotes(made), ...describeLogEnd(from, made.logEnd)];

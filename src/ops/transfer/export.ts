@@ -51,7 +51,7 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       format,
       target,
       signal: interrupt.signal,
-      keepsOldFile: warning !== null,
+      keepsOldFile: warning !== null && flags.format === null,
       skipsLeased: flags.skipLeased,
     });
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);

@@ -49,3 +49,18 @@ it.each([
   const { exit, err } = await cli(['backup', join(dir, name), '--quiet'], { cluster: fakeCluster() });
   expect([exit, err]).toEqual([0, expect.stringMatching(warning)]);
 });
+
+it.each([
+  ['keys.json.gz', []],
+  ['keys.json.gz', ['--format', 'json']],
+  ['keys.csv.ZST', ['--format', 'csv']],
+])('says that the export %s %j is not compressed, and how to compress it', async (name, flags) => {
+  const { exit, err } = await exportTo(name, ...flags);
+  expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*is not compressed.*pipe it into gzip/)]);
+  expect(err.includes('NDJSON')).toBe(flags.length === 0);
+});
+
+it('keeps no copies when a scheduled export with --format has the name of a compressed file', async () => {
+  for (let count = 0; count < 2; count += 1) await exportTo('keys.csv.gz', '--format', 'csv');
+  expect(readdirSync(dir)).toEqual(['keys.csv.gz']);
+});
