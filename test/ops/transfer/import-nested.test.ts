@@ -74,6 +74,7 @@ it.each<[string, object]>([
   ['a: &a {x: 1, y: 1}\nb: {x: 3, <<: [*a, {y: 2, z: 2}]}', { 'a/x': '1', 'a/y': '1', 'b/x': '3', 'b/y': '1', 'b/z': '2' }],
   ['"<<": {a: 1}\n!!merge <<: {b: 2}\n__proto__: {007: x}', { '<</a': '1', b: '2', '__proto__/007': 'x' }],
   ['a: "{{ name }}"\nb: Disk {{ name }}', { a: '{{ name }}', b: 'Disk {{ name }}' }],
+  ['"\u00a0a": \u00a0x:\u00a0y\nb: |\n  \u3000z', { '\u00a0a': '\u00a0x:\u00a0y', b: '\u3000z\n' }],
   ['---\n# nothing\n', {}],
 ])('reads %j', async (text, expected) => {
   const { exit, err, keys } = await importFile('a.yaml', text, '--flatten');
@@ -102,6 +103,10 @@ it.each<[string, string, string | Buffer]>([
   ['a.yaml', 'line 2: the key "a" is already given on line 1', 'a: {x: 1}\n"a": {y: 1}'],
   ['a.yaml', 'line 2: the mapping has a second merge key', '<<: {a: 1}\n<<: {a: 2}'],
   ['a.yaml', 'line 2: not valid YAML', 'a:\n\tb: 1'],
+  ['a.yaml', 'line 1: YAML does not read U+00A0 as a space', 'a:\u00a01\nb: 2'],
+  ['a.yaml', 'line 2: YAML does not read U+00A0 as a space', 'db:\n\u00a0\u00a0host: a'],
+  ['a.yaml', 'line 3: YAML does not read U+3000 as a space', 'a:\n  b:\n  \u3000c: 1'],
+  ['a.yaml', 'line 1: a Markdown code fence', '```yaml\na: 1\n```'],
   ['a.yaml', 'has no anchor', 'a: 1\nb: *.txt'],
   ['a.yaml', 'inside its own anchor', 'a: &a [*a]'],
   ['a.yaml', 'holds a list', '- a'],

@@ -28,6 +28,9 @@ const OPTIONS: ConstructorParameters<typeof Composer>[0] = {
 const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM'];
 /** Besides the open collections, the parser's stack holds the document and a scalar. */
 const MAX_PARSER_STACK = NESTED_LIMITS.depth + 2;
+/** Text that is copied from a web page often has spaces such as U+00A0, which YAML reads as letters. */
+const LEADING_UNICODE_SPACE = /^(?! )\p{Zs}/u;
+const SEPARATING_UNICODE_SPACE = /^(?: *-?|[^:#]*:)(?! )(\p{Zs})/u;
 
 /** Throws an UnreadableError for anything but one valid document. */
 export function parseYamlDocument(text: string): YamlDocument {
@@ -79,6 +82,11 @@ function* parseTokens(text: string, lines: LineCounter): Generator<CST.Token> {
   lines.addNewLine(0);
   let isUnquotedText = false;
   for (const token of new Lexer().lex(text)) {
+    if (isUnquotedText && LEADING_UNICODE_SPACE.test(token)) {
+      // As indentation, such a space would silently move the key out of its mapping.
+      const isIndentation = /^ *$/.test(text.slice(lines.lineStarts.at(-1), parser.offset));
+      if (isIndentation) throw new UnreadableError(describeUnicodeSpace(token.charAt(0)), lines.lineStarts.length);
+    }
     for (const parsed of parser.next(isUnquotedText ? token : preferSingleQuotes(token))) {
       yield parsed;
       if (parsed.type === 'error') return;
@@ -105,5 +113,13 @@ function describeError(error: YAMLError, text: string): string {
   if (isAboutTag(error))
     return `the tag ${excerpt(text.slice(start, end))} is not supported here: remove it, or put the value in quotes if it is text`;
   const [line = ''] = text.slice(text.lastIndexOf('\n', start - 1) + 1).split('\n', 1);
+  if (line.startsWith('```')) return 'a Markdown code fence is not YAML: remove the lines that begin with ```';
+  const space = SEPARATING_UNICODE_SPACE.exec(line)?.[1];
+  if (space !== undefined) return describeUnicodeSpace(space);
   return /^[^"'#]*\{[{%]/.test(line) ? UNQUOTED_TEMPLATE : `not valid YAML: ${shorten(error.message)}`;
+}
+
+function describeUnicodeSpace(space: string): string {
+  const code = space.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  return `YAML does not read U+${code} as a space: replace it with an ordinary space, or put the text in quotes`;
 }
