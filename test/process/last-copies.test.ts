@@ -17,6 +17,19 @@ const deleteLog = ({ dir }: Folders, id: string) => rmSync(join(clusterFilePaths
 const listBackups = ({ home }: Folders) =>
   readdirSync(home).flatMap((name) => (name.endsWith('.backup') ? join(home, name) : []));
 
+/** Writes a file with the name that the backup will get. */
+function occupyFirstPlace({ home }: Folders, secondPlace: string) {
+  const stamp = vi.spyOn(Date.prototype, 'toISOString').mockReturnValue('now');
+  vi.stubEnv('TMPDIR', secondPlace);
+  onTestFinished(() => {
+    stamp.mockRestore();
+    vi.unstubAllEnvs();
+  });
+  const taken = join(home, 'default-n1-now.backup');
+  writeFileSync(taken, 'mine');
+  return taken;
+}
+
 async function nodeWithoutLog() {
   const cluster = await testCluster({ nodes: 1 });
   await cli(cluster, 'put key last-copy');
@@ -49,9 +62,20 @@ it('saves it after its console was killed, and start then warns of deleted data 
   });
 });
 
-it('warns a script of a node that it cannot save, and stops it', async () => {
+it('saves a paused node, and names the file again when a start or a recovery fails', async () => {
   const cluster = await nodeWithoutLog();
   await cli(cluster, 'fault pause n1');
+  await cli(cluster, 'stop');
+  const [file = 'no file'] = listBackups(cluster);
+  const { err } = await cli(cluster, 'start --detach');
+  expect(err).toContain(file);
+  expect(err).toContain('`raftkv-tui recover --cluster default');
+  expect((await cli(cluster, 'recover')).err).toContain(file);
+});
+
+it('warns a script of a node that it cannot save, and stops it', async () => {
+  const cluster = await nodeWithoutLog();
+  occupyFirstPlace(cluster, join(cluster.home, 'missing'));
   expect(await cli(cluster, 'stop')).toMatchObject({
     exit: 0,
     out: 'stopped n1 of default\n',
@@ -76,14 +100,7 @@ it('saves nothing while a majority serves, and never advises a restore over an i
 it('overwrites no file, and tries a second place before it gives up', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
   deleteLog(cluster, 'n1');
-  const stamp = vi.spyOn(Date.prototype, 'toISOString').mockReturnValue('now');
-  vi.stubEnv('TMPDIR', cluster.dir);
-  onTestFinished(() => {
-    stamp.mockRestore();
-    vi.unstubAllEnvs();
-  });
-  const taken = join(cluster.home, 'default-n1-now.backup');
-  writeFileSync(taken, 'mine');
+  const taken = occupyFirstPlace(cluster, cluster.dir);
   const [{ file = '' } = {}] = (await saveLastCopies(cluster.dir, null)).saved;
   expect(dirname(file)).toBe(cluster.dir);
   expect((await saveLastCopies(cluster.dir, null)).failures).toEqual([expect.stringMatching(/EEXIST.*EEXIST/)]);

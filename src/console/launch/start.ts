@@ -18,6 +18,7 @@ import {
   type StartedCluster,
   startCluster,
 } from '../../ops/cluster/launch/lifecycle.ts';
+import { remindOfSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
@@ -68,7 +69,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   warnOfExposedTokens(started.dir, io.err);
   const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
-  if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
+  if (started.wasEmptied) warnOfEmptyStore(invocation, started);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
@@ -81,6 +82,11 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
     startsTraffic: flags.traffic,
     warning: started.wasEmptied ? EMPTIED : warning,
   });
+}
+
+function warnOfEmptyStore({ io }: CliCommandInvocation<'start'>, { dir, file }: StartedCluster): void {
+  const lines = [`warning: ${EMPTIED} ${EMPTIED_ADVICE}`, ...remindOfSavedFiles(dir, file.createdAt)];
+  for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
 }
 
 async function prepareConsole(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<ClusterDriver> {

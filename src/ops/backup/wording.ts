@@ -60,6 +60,7 @@ function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {
   if (losesNothing(plan)) return 'No acknowledged write is lost.';
   const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
   const fate = listUnreadable(nodes).length === 0 ? 'lost' : 'left out';
+  if (intact.length === 0) return `If there were later entries, they are ${fate}.`;
   return `Later entries that only ${joinWithConjunction(lost)} had are ${fate}. Their number is unknown.`;
 }
 

@@ -11,7 +11,7 @@ export interface StopOptions extends ActionOptions {
 
 export function askAboutUnsaved({ failures, notes }: LastCopies): ActionConsequence {
   const advice = 'To save a node elsewhere, answer n, and use backup FILE --from NODE.';
-  return { level: 1, text: 'this may discard the last copy of the keys', details: [...failures, advice, ...notes] };
+  return { level: 1, text: 'Stopping may discard the last copy of the keys', details: [...failures, advice, ...notes] };
 }
 
 export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] => failures.map((failure) => `warning: ${failure}`);

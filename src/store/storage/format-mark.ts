@@ -100,7 +100,7 @@ function isMarkWithFlippedBit(bytes: Buffer, format: number): boolean {
 }
 
 /** The newest mark fits all data that this release or an older one has stored. */
-export const REWRITE_MARK = `unless a newer release has run on these data, write this line into that file: ${encodeFormatMark(STORED_FORMAT).toString().trim()}`;
+export const REWRITE_MARK = `unless a newer release has run on these data, write this line into ${FORMAT_FILE}: ${encodeFormatMark(STORED_FORMAT).toString().trim()}`;
 
 export class UnreadableMarkError extends StorageError {
   constructor(file: string) {

@@ -18,6 +18,13 @@ const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   foreign: 'Point the node at its own directory.',
 };
 
+/** A node does not know how commands select its cluster, so the commands of a local one fill that in. */
+export function withLocalCommands(message: string, node: string, lineOf: (command: string) => string): string {
+  return message
+    .replace(RECOVER, () => `\`${lineOf('recover')}\``)
+    .replace('raftkv-tui refill NODE', () => lineOf(`refill ${node}`));
+}
+
 /** Whether a node has refused to start for lost entries or a lost vote. In every release, only those errors name this flag. */
 export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
 

@@ -76,7 +76,7 @@ class Operator {
     for (let round = 0; !this.needsBackup && (!(await cluster.serves()) || cluster.refusals.size > 0); round += 1) {
       const { out } = await cluster.run('doctor');
       expect(round, out).toBeLessThan(MAX_ROUNDS_OF_ADVICE);
-      for (const [, file = '', line] of out.matchAll(/(\S+format\.json).*write this line into that file: (\{.*?\})/g))
+      for (const [, file = '', line] of out.matchAll(/(\S+\/format\.json).*write this line into format\.json: (\{.*?\})/g))
         writeFileSync(file, `${line}\n`);
       const [firstSteps = ''] = /(^ +-> .*\n)+/m.exec(out) ?? [];
       expect(firstSteps.split('raftkv-tui recover').length, out).toBeLessThan(3);

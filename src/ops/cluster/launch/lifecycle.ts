@@ -1,6 +1,7 @@
 /** Creates, starts, stops, lists and removes local clusters. */
+
 import { randomBytes } from 'node:crypto';
-import { ClusterError } from '../../../base/cluster-error.ts';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { defined } from '../../../base/defined.ts';
 import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -29,6 +30,7 @@ import {
 import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
 import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
+import { remindOfSavedFiles } from '../saving/saved-files.ts';
 import { STORE_ENGINE } from './engine.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import {
@@ -141,10 +143,19 @@ export async function startCluster(
     };
   } catch (error) {
     // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
+    const notes = error instanceof ClusterError && created === null ? await saveAfterFailedStart(dir, launched) : [];
     await withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
     hold?.guard.release();
-    throw error;
+    throw notes.length === 0 ? error : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
   }
+}
+
+/** A node may have lost its files while it was starting, or before the last stop. */
+async function saveAfterFailedStart(dir: string, { file, launched }: ClusterLaunchResult): Promise<readonly string[]> {
+  const earlier = remindOfSavedFiles(dir, file.createdAt);
+  const { saveLastCopies } = await import('../saving/last-copies.ts');
+  const { failures, notes } = await saveLastCopies(dir, launched);
+  return [...earlier, ...failures, ...notes];
 }
 
 function waitUntilServing(

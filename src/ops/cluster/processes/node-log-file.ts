@@ -1,9 +1,12 @@
 /** Reads the last lines of a node's log file, to report the node's startup progress or why it ended. */
+
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
 import { STARTUP_LOG_PREFIX } from '../../../store/node/log/node-log.ts';
+import { withLocalCommands } from '../../../store/storage/storage-error.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { parseJsonFileTextOrNull } from '../files/file-schemas.ts';
+import { cliCommandForCluster } from '../files/home.ts';
 
 const MAX_BYTES = 16_384;
 /** Enough to find an exception's message above its stack. */
@@ -26,7 +29,8 @@ export async function findNodeExitError(dir: string, id: string): Promise<string
   const lines = await readLastLogFileLines(dir, id, EXIT_REASON_LINES);
   const last = parseLogLine(lines.at(-1));
   if (last === null) return findCrashReasonLine(lines) ?? 'its log is empty';
-  return last.level === 'error' ? last.error : undefined;
+  if (last.level !== 'error' || last.error === undefined) return undefined;
+  return withLocalCommands(last.error, id, (command) => cliCommandForCluster(dir, command));
 }
 
 /** Undefined unless the log of this member of etcd ends with a fatal error. */

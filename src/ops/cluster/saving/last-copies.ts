@@ -4,7 +4,7 @@
  */
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
-import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { poll } from '../../../base/wait.ts';
@@ -19,6 +19,7 @@ import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
 import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
+import { resumeNode } from '../processes/processes.ts';
 
 const STATUS_TIMEOUT_MS = 1_000;
 const HALT_TIMEOUT_MS = 2_000;
@@ -93,7 +94,8 @@ async function saveEach(
   const failures: string[] = [];
   for (const { id, isPaused } of members) {
     try {
-      if (isPaused) throw new ClusterError('it is paused');
+      // A stop would resume it too.
+      if (isPaused) await resumeNode(dir, id);
       saved.push(await saveNodeAnywhere(client, dir, id));
     } catch (error) {
       failures.push(`${id} has lost its files, and the data in its memory could not be saved: ${errorMessageOf(error)}`);

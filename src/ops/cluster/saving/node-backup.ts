@@ -1,18 +1,19 @@
 /** Writes the memory of one local node into a new private backup file. */
+
 import { open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { fsyncDir } from '../../../base/file-system.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { SavedCopy } from '../driver.ts';
-import { fileStamp } from '../files/private-files.ts';
 import { copyIntoBackup } from './backup-copy.ts';
+import { nameSavedFile } from './saved-files.ts';
 
 /** The file lies beside the cluster's folder, which `restore` and `rm` delete. The temporary folder is often on another disk. */
 export async function saveNodeAnywhere(kv: KvClient, dir: string, node: NodeId): Promise<SavedCopy> {
-  const name = `${basename(dir)}-${node}-${fileStamp()}.backup`;
+  const name = nameSavedFile(dir, node);
   const reasons: string[] = [];
   for (const folder of [dirname(dir), tmpdir()]) {
     try {

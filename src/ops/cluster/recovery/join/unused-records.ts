@@ -21,7 +21,7 @@ export function describeUnusedRecords({ leftBehind, reasons }: UnusedRecords): r
   if (leftBehind === 0) return sentences;
   const entries = formatCountWithNoun(leftBehind, 'intact entry stays', 'intact entries stay');
   return [
-    `${entries} behind in the old data. An entry can be used only if all entries before it are intact, and their order is proved.`,
+    `${entries} behind in the old data. An entry is used only if it is certain which entries came before it, and all of those are intact.`,
     ...sentences,
   ];
 }

@@ -1,0 +1,30 @@
+/** Names and finds the backups that commands have saved from the memory of a cluster's nodes. */
+import { readdirSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { fileStamp } from '../files/private-files.ts';
+
+const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
+
+export const nameSavedFile = (dir: string, node: string): string => `${basename(dir)}-${node}-${fileStamp()}.backup`;
+
+/** For a user who has missed the output of the stop. A restore creates the cluster again, so the files from before it are left out. */
+export function remindOfSavedFiles(dir: string, createdAt: number): readonly string[] {
+  const isOwn = (name: string): boolean => {
+    const [, cluster, stamp = ''] = SAVED_FILE.exec(name) ?? [];
+    return cluster === basename(dir) && stamp > fileStamp(createdAt);
+  };
+  const files = listNames(dirname(dir))
+    .filter(isOwn)
+    .map((name) => `  ${resolve(dirname(dir), name)}`);
+  return files.length === 0
+    ? []
+    : ['An earlier stop has saved keys that were only in memory. You can restore them from:', ...files];
+}
+
+function listNames(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder).sort();
+  } catch {
+    return [];
+  }
+}
