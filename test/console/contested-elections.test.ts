@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
+import { groupNodes } from '../../src/console/state/node-groups.ts';
 import { whyWritesStop } from '../../src/console/state/outage.ts';
 import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
@@ -87,6 +88,15 @@ const CASES: Readonly<Record<string, Case>> = {
     run: (simulation) => failOver(simulation, slowPreVotes, () => '--drop 0.7 --only vote-reply'),
     shows: /arrived in time/,
   },
+  'many failed terms': {
+    run: (simulation) => failOver(simulation, () => '--drop 1 --only vote-reply'),
+    shows: /Terms \d+ to \d+ have no winner either/,
+  },
+  'a fault that ends': {
+    nodes: 3,
+    run: (simulation) => failOver(simulation, (from, to) => `--drop 1 --only ${from < to ? 'pre-vote' : 'vote'}`),
+    shows: /2 faults end, including link n\d n\d/,
+  },
   'split votes': { run: (simulation) => failOver(simulation, () => '--delay 60ms'), shows: /are split/ },
   'requests that arrive after the victory': { run: withTwoRivals(1), shows: /a working leader is not replaced/ },
   'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
@@ -121,7 +131,7 @@ function* checkStep(simulation: WatchedSimulation, { election, status, wall }: M
   if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
 }
 
-const QUICK_CASES = ['late votes', 'a restarted node'];
+const QUICK_CASES = ['late votes', 'a restarted node', 'many failed terms', 'a fault that ends'];
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
 
@@ -143,8 +153,8 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
 
 describe('a log conflict', () => {
   /** Leaves the isolated leader with entries that a newer leader does not have. */
-  async function createConflict(seed: number, entries: number, areEventsLate = false): Promise<WatchedSimulation> {
-    const simulation = await WatchedSimulation.open(seed, { nodes: 3, areEventsLate });
+  async function createConflict(seed: number, entries: number, options: WatchOptions = {}): Promise<WatchedSimulation> {
+    const simulation = await WatchedSimulation.open(seed, { nodes: 3, ...options });
     const { env, firstLeader } = simulation;
     await simulation.pass(500);
     await simulation.inject('isolate', firstLeader);
@@ -161,7 +171,7 @@ describe('a log conflict', () => {
 
   it.each(searchCases([1, 3, 150], [3]))('shows %i conflicting entries exactly until their deletion', async (entries) => {
     for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
-      const simulation = await createConflict(seed, entries, seed % 4 > 1);
+      const simulation = await createConflict(seed, entries, { areEventsLate: seed % 4 > 1 });
       const logOf = ({ nodes }: ClusterStatus) => nodes.find(({ id }) => id === simulation.firstLeader)?.status;
       const conflicting = logOf(simulation.env.driver.status());
       const healedAt = simulation.env.now;
@@ -177,6 +187,20 @@ describe('a log conflict', () => {
       expect(new Set(isStored).size).toBe(2);
       expect(isShown, `seed ${seed}`).toEqual(isStored);
     }
+  });
+
+  it('shows no partition once the former leader has heard from the other side', async () => {
+    const simulation = await createConflict(1, 1, { hasLinks: true });
+    await simulation.pass(5_000);
+    const healedAt = simulation.env.now;
+    await simulation.heal(null);
+    await simulation.pass(2_000);
+    const moments = listMoments(new RecordingNavigator(simulation.recording), 'event-back').filter(({ wall, events }) => {
+      const type = events.at(-1)?.raft?.type;
+      return wall >= healedAt && (type === 'role' || type === 'truncated');
+    });
+    const groupCounts = moments.map(({ status }) => groupNodes(status).length);
+    expect(new Set(groupCounts)).toEqual(new Set([1]));
   });
 
   it('keeps the text of a deleted entry for the steps before', async () => {

@@ -100,6 +100,7 @@ function isTrueCommit({ leader, term }: Claim<'commit'>, truth: Truth): boolean 
 
 const RULES: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, truth: Truth) => boolean } = {
   fault: ({ former }, { initial }) => former === null || (former.leader === initial.leader && former.term === initial.term),
+  heal: ({ commands }, { current }) => current.faults.every(({ label }) => !commands.includes(label)),
   transfer: ({ leader }, { initial }) => leader === initial.leader,
   'leader-stop': ({ leader }, truth) => leader === truth.initial.leader && stateOf(truth, leader) !== 'up',
   stop: ({ node }, truth) => stateOf(truth, node) !== 'up',
@@ -116,6 +117,8 @@ const RULES: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, truth: Truth) 
   vote: (claim, truth) => claim.supporters.includes(claim.voter) && isCast(truth, claim),
   refusal: isTrueRefusal,
   'failed-term': isTrueFailure,
+  'more-failed-terms': ({ firstTerm, lastTerm }, { current }) =>
+    current.nodes.every(({ status }) => status?.role !== 'leader' || status.term < firstTerm || status.term > lastTerm),
   'no-majority': ({ candidates }, truth) => candidates.every((node) => statusOf(truth, node)?.leader === null),
   withdrawal: ({ candidate, term }, truth) => hasAsked(truth, candidate, term, true) && !hasAsked(truth, candidate, term, false),
   defeat: isTrueDefeat,
@@ -140,11 +143,20 @@ function listStopped(claims: readonly Claim[]): ReadonlySet<NodeId> {
   return stopped;
 }
 
+/** Whether the steps jump from one failed term to another, without a word about those between them. */
+function skipsTerms(claim: Claim, earlier: readonly Claim[]): boolean {
+  const previous = earlier.findLast((each) => each.kind === 'failed-term' || each.kind === 'more-failed-terms');
+  if (claim.kind !== 'failed-term' || previous === undefined) return false;
+  const lastTerm = previous.kind === 'failed-term' ? previous.term : previous.lastTerm;
+  return claim.term > lastTerm + 1;
+}
+
 /** A true claim can still contradict what the reader knows so far. */
 export function* findContradictions({ claim, nodes, text }: ElectionStep, earlier: readonly Claim[]): Generator<string> {
   const mayBeStopped = claim.kind === 'return' || claim.kind === 'stop' || (claim.kind === 'vote' && claim.hasVoterStopped);
   if (!mayBeStopped && nodes[0] !== undefined && listStopped(earlier).has(nodes[0])) yield 'a stopped node acts';
   if (text.includes('same rule') && earlier.at(-1)?.kind !== 'vote') yield 'the rule before it is another one';
+  if (skipsTerms(claim, earlier)) yield 'a term is left out';
   const isLeaderless =
     earlier.some((each) => each.kind === 'leader-stop' && each.how === 'killed') &&
     earlier.every(({ kind }) => kind !== 'victory');

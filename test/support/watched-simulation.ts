@@ -95,7 +95,11 @@ export class WatchedSimulation {
   }
 
   async heal(fault: number | null): Promise<void> {
+    const time = this.env.now;
+    const healed = this.env.driver.status().faults.filter(({ id }) => fault === null || id === fault);
     await this.env.run(this.env.driver.act({ type: 'heal', fault }));
+    for (const { id, label } of healed)
+      this.#report({ time, node: null, kind: 'fault', severity: 'info', text: `healed: ${label}`, fault: id });
   }
 
   /** A console polls the processes, so it may notice the return only after `noticeMs`. */

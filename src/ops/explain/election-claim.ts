@@ -37,6 +37,8 @@ export type DefeatCause =
 
 interface ClaimFields {
   fault: { command: string; former: Leadership | null };
+  /** The commands are those that injected the faults. */
+  heal: { commands: readonly string[] };
   transfer: { leader: NodeId; successor: NodeId };
   'leader-stop': { leader: NodeId; how: ProcessStop };
   stop: { node: NodeId; how: ProcessStop };
@@ -54,6 +56,8 @@ interface ClaimFields {
   refusal: Answer & { isPreVote: boolean; rule: VoteRefusalReason | null; votedFor: NodeId | null };
   /** `isSplit` is set only if it is certain that no candidate can have a majority. */
   'failed-term': { term: number; tallies: readonly Tally[]; isSplit: boolean; nextCandidate: NodeId };
+  /** The terms between the first and the last one that failed. */
+  'more-failed-terms': { firstTerm: number; lastTerm: number };
   'no-majority': { candidates: readonly NodeId[]; attempts: number };
   /** A node gives up its pre-vote, because another node has started that term. */
   withdrawal: { candidate: NodeId; term: number };

@@ -57,6 +57,7 @@ const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context
         ? `A fault begins: ${command}.`
         : `A fault begins while ${former.leader} leads term ${former.term}: ${command}.`,
   }),
+  heal: describeHeal,
   transfer: ({ leader, successor }) => ({
     type: 'request',
     nodes: [leader, successor],
@@ -115,6 +116,7 @@ const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context
   }),
   refusal: describeRefusal,
   'failed-term': describeFailedTerm,
+  'more-failed-terms': describeMoreFailedTerms,
   'no-majority': ({ candidates, attempts }, { quorum }) => ({
     type: 'note',
     nodes: candidates,
@@ -160,6 +162,13 @@ const list = (nodes: readonly string[]): string => joinWithConjunction(nodes.toS
 
 /** The subject and the verb in the right number: `n1 follows`, `n1 and n2 follow`. */
 const withVerb = (nodes: readonly string[], verb: string): string => `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
+
+function describeHeal({ commands }: Claim<'heal'>): StepDescription {
+  const [first] = commands;
+  if (commands.length === 1) return { type: 'note', nodes: [], label: `healed: ${first}`, text: `A fault ends: ${first}.` };
+  const label = `${commands.length} faults end`;
+  return { type: 'note', nodes: [], label, text: `${label}, including ${first}.` };
+}
 
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
   if (parseElectionReason(reason).kind === 'majority-silent') return 'it no longer hears a majority';
@@ -244,6 +253,13 @@ function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): S
     label: `no winner in term ${term}`,
     text: `${cause}: ${counts} of the ${quorum} votes needed, so ${nextCandidate} ${nextMove}.`,
   };
+}
+
+function describeMoreFailedTerms({ firstTerm, lastTerm }: Claim<'more-failed-terms'>): StepDescription {
+  if (firstTerm === lastTerm)
+    return { type: 'note', nodes: [], label: `no winner in term ${firstTerm}`, text: `Term ${firstTerm} has no winner either.` };
+  const range = `${firstTerm} to ${lastTerm}`;
+  return { type: 'note', nodes: [], label: `no winner in terms ${range}`, text: `Terms ${range} have no winner either.` };
 }
 
 function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {

@@ -9,7 +9,7 @@ import { type Claim, countVotes, type DefeatCause, type PreVoteCause, type Tally
 import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
 import { describeClaim, type StepDescription } from './election-sentences.ts';
 import { type Election, findResult, listElections } from './elections.ts';
-import { parseProcessReturn, parseProcessStop } from './node-texts.ts';
+import { parseHealedFault, parseProcessReturn, parseProcessStop } from './node-texts.ts';
 
 interface Step {
   /** Null for the first commit, which no event reports. */
@@ -23,9 +23,11 @@ export type ElectionStep = Step & StepDescription;
 const STEP_FINDERS: readonly ((record: ElectionRecord) => readonly Step[])[] = [
   findCause,
   findProcessChanges,
+  findHeals,
   findClosedConnections,
   findStepDown,
   findFailedTerms,
+  findMoreFailedTerms,
   findFailedPreVote,
   findLastingFailure,
   findFirstPreVote,
@@ -100,6 +102,17 @@ function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim 
   return hasStoppedMeanwhile || hadStoppedEarlier ? { kind: 'return', node, how } : null;
 }
 
+/** The end of a fault is often why an attempt succeeds at last. One step stands for all that end between two attempts. */
+function findHeals(record: ElectionRecord): readonly Step[] {
+  const result = findResult(record.election);
+  const heals = record.election.events.filter((event) => parseHealedFault(event) !== null && record.isBefore(event, result));
+  const byNextRequest = Map.groupBy(heals, (heal) => record.requests.find((request) => record.isBefore(heal, request)));
+  return [...byNextRequest.values()].flatMap((group) => {
+    const commands = group.flatMap((heal) => parseHealedFault(heal) ?? []);
+    return group.slice(-1).map((event) => ({ event, claim: { kind: 'heal', commands } }));
+  });
+}
+
 /** One step stands for all nodes that notice the closed connection before any of them campaigns. */
 function findClosedConnections(record: ElectionRecord): readonly Step[] {
   const reports = record.roleChanges
@@ -121,20 +134,34 @@ function findStepDown(record: ElectionRecord): readonly Step[] {
   return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
 }
 
-/**
- * A term has failed if a node asks for a later one while no candidate has a majority. Of many such terms, the first and the last
- * are shown.
- */
-function findFailedTerms(record: ElectionRecord): readonly Step[] {
+/** For each term that had a candidate, the first request for a later term. */
+function listRetries(record: ElectionRecord): readonly { readonly term: number; readonly retry: Request }[] {
   const terms = new Set(record.candidacies.map(({ raft }) => raft.term));
-  const failures = [...terms].flatMap((term) => {
+  return [...terms].flatMap((term) => {
     const retry = record.requests.find(({ raft }) => raft.term > term);
     return retry === undefined ? [] : [{ term, retry }];
   });
+}
+
+/**
+ * A term has failed if a node asks for a later one while no candidate has a majority. Of many such terms, the first and the last
+ * are shown with their votes.
+ */
+function findFailedTerms(record: ElectionRecord): readonly Step[] {
+  const failures = listRetries(record);
   return failures
     .filter((_, index) => index === 0 || index === failures.length - 1)
     .map(({ term, retry }) => ({ event: retry, claim: claimFailedTerm(record, term, retry) }))
     .filter(({ claim }) => claim.tallies.every((tally) => countVotes(tally) < record.quorum));
+}
+
+/** One step stands for all failed terms between the first and the last. */
+function findMoreFailedTerms(record: ElectionRecord): readonly Step[] {
+  const between = listRetries(record).slice(1, -1);
+  const [first] = between;
+  const last = between.at(-1);
+  if (first === undefined || last === undefined) return [];
+  return [{ event: last.retry, claim: { kind: 'more-failed-terms', firstTerm: first.term, lastTerm: last.term } }];
 }
 
 function claimFailedTerm(record: ElectionRecord, term: number, retry: Request): Claim<'failed-term'> {

@@ -23,7 +23,7 @@ export interface Election {
   readonly former: Leadership | null;
   /** The fault, the end of a process or the transfer that caused the election; null if none is recorded. */
   readonly loss: ClusterEvent | null;
-  /** The events of roles, votes and processes, from the loss of the leader to the last node that follows the winner. */
+  /** The events of roles, votes, processes and faults, from the loss of the leader to the last node that follows the winner. */
   readonly events: readonly ClusterEvent[];
   /** Null while the election still fails. */
   readonly victory: Victory | null;
@@ -98,7 +98,8 @@ function findContest(events: readonly ClusterEvent[], contenders: readonly NodeI
   const sinceOpening = events.slice(events.indexOf(opening));
   const relevantPeriods = periods.filter((period) => belongsToContest(period, sinceOpening));
   const raftEvents = new Set(relevantPeriods.flatMap((period) => period.events));
-  const isPart = (event: ClusterEvent): boolean => event === loss || event.kind === 'process' || raftEvents.has(event);
+  const isPart = (event: ClusterEvent): boolean =>
+    event === loss || event.kind === 'process' || event.kind === 'fault' || raftEvents.has(event);
   return { loss, events: sinceOpening.filter(isPart) };
 }
 

@@ -82,6 +82,12 @@ export function parseProcessReturn({ kind, text }: ClusterEvent): ProcessReturn 
 
 export const isClientFaultEvent = (event: ClusterEvent): boolean => isClientFaultAction({ type: actionTypeOf(event) ?? '' });
 
+/** The command of the fault that an event heals. Null for the faults of clients, and of processes, which report their own return. */
+export function parseHealedFault(event: ClusterEvent): string | null {
+  if (event.kind !== 'fault' || isClientFaultEvent(event)) return null;
+  return /^healed: (?!kill|pause|power-loss|lose-reply)(.+)$/.exec(event.text)?.[1] ?? null;
+}
+
 export interface LoggedCommands {
   /** The number of commands in the entry. `listed` may have only the first of a batch. */
   readonly count: number;

@@ -3,6 +3,7 @@
  * reports, such as new entries or the commit index, stays as it was.
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
+import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { isPeerSilent, type MemberStatus } from '../../store/replica/status.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
@@ -103,10 +104,21 @@ function applyTruncation(own: MemberStatus, { node, raft, time }: ClusterEvent):
   return { ...own, lastIndex, lastTerm: asTerm(lastTerm), durableIndex, tail: { first, terms } };
 }
 
-/** An answer proves that the candidate and the voter are connected, even if one of them was down at the last status. */
+/** The node whose message has caused an event, if the event names it. */
+function findSender(raft: RaftEvent | undefined): NodeId | null {
+  if (raft?.type === 'vote-received') return raft.from;
+  if (raft?.type === 'truncated') return raft.leader;
+  if (raft?.type !== 'role') return null;
+  const reason = parseElectionReason(raft.reason);
+  if (reason.kind === 'newer-term' || reason.kind === 'newer-candidate') return reason.peer;
+  return reason.kind === 'leader-heard' || reason.kind === 'rival-won' ? reason.leader : null;
+}
+
+/** A message shows that two nodes are connected, even if one of them was down or cut off at the last status. */
 function applyContact(own: MemberStatus, { node, raft }: ClusterEvent): MemberStatus {
-  if (raft?.type !== 'vote-received' || (node !== own.id && raft.from !== own.id)) return own;
-  const peer = node === own.id ? raft.from : node;
+  const sender = findSender(raft);
+  if (sender === null || (node !== own.id && sender !== own.id)) return own;
+  const peer = node === own.id ? sender : node;
   const broken = own.links.find((link) => link.peer === peer && (!link.connected || isPeerSilent(link)));
   if (broken === undefined) return own;
   const working = { ...broken, connected: true, silentMs: 0, failure: undefined, failureKind: undefined };
