@@ -1,5 +1,5 @@
 /** Commands that stop a local node first save the data that it has only in memory. */
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
@@ -14,8 +14,7 @@ type Folders = { readonly home: string; readonly dir: string };
 const cli = ({ home }: Folders, line: string) =>
   runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
 const deleteLog = ({ dir }: Folders, id: string) => rmSync(join(clusterFilePaths.data(dir, id), 'wal', '00000001.log'));
-const listBackups = ({ home }: Folders) =>
-  readdirSync(home).flatMap((name) => (name.endsWith('.backup') ? join(home, name) : []));
+const listBackups = ({ home }: Folders) => readdirSync(join(home, '.saved')).map((name) => join(home, '.saved', name));
 
 /** Writes a file with the name that the backup will get. */
 function occupyFirstPlace({ home }: Folders, secondPlace: string) {
@@ -25,7 +24,8 @@ function occupyFirstPlace({ home }: Folders, secondPlace: string) {
     stamp.mockRestore();
     vi.unstubAllEnvs();
   });
-  const taken = join(home, 'default-n1-now.backup');
+  const taken = join(home, '.saved', 'default-n1-now.backup');
+  mkdirSync(dirname(taken));
   writeFileSync(taken, 'mine');
   return taken;
 }
@@ -75,7 +75,7 @@ it('saves a paused node, and names the file again when a start or a recovery fai
 
 it('warns a script of a node that it cannot save, and stops it', async () => {
   const cluster = await nodeWithoutLog();
-  occupyFirstPlace(cluster, join(cluster.home, 'missing'));
+  occupyFirstPlace(cluster, join(cluster.home, '.saved'));
   expect(await cli(cluster, 'stop')).toMatchObject({
     exit: 0,
     out: 'stopped n1 of default\n',

@@ -1,6 +1,6 @@
 /** Writes the memory of one local node into a new private backup file. */
 
-import { open, rm } from 'node:fs/promises';
+import { mkdir, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
@@ -9,14 +9,16 @@ import { fsyncDir } from '../../../base/file-system.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { SavedCopy } from '../driver.ts';
 import { copyIntoBackup } from './backup-copy.ts';
-import { nameSavedFile } from './saved-files.ts';
+import { nameSavedFile, savedFilesFolder } from './saved-files.ts';
 
-/** The file lies beside the cluster's folder, which `restore` and `rm` delete. The temporary folder is often on another disk. */
+/** The second place is the temporary folder, which is often on another disk. */
 export async function saveNodeAnywhere(kv: KvClient, dir: string, node: NodeId): Promise<SavedCopy> {
   const name = nameSavedFile(dir, node);
   const reasons: string[] = [];
-  for (const folder of [dirname(dir), tmpdir()]) {
+  for (const folder of [savedFilesFolder(dir), tmpdir()]) {
     try {
+      const created = await mkdir(folder, { recursive: true, mode: 0o700 });
+      if (created !== undefined) await fsyncDir(dirname(created));
       return await saveNode(kv, node, resolve(folder, name));
     } catch (error) {
       reasons.push(`in ${folder}: ${errorMessageOf(error)}`);

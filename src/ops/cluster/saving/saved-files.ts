@@ -5,6 +5,9 @@ import { fileStamp } from '../files/private-files.ts';
 
 const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
 
+/** It lies beside the cluster's folder, which `restore` and `rm` delete. Scripts take every visible name there for a cluster. */
+export const savedFilesFolder = (dir: string): string => resolve(dirname(dir), '.saved');
+
 export const nameSavedFile = (dir: string, node: string): string => `${basename(dir)}-${node}-${fileStamp()}.backup`;
 
 /** For a user who has missed the output of the stop. A restore creates the cluster again, so the files from before it are left out. */
@@ -13,9 +16,9 @@ export function remindOfSavedFiles(dir: string, createdAt: number): readonly str
     const [, cluster, stamp = ''] = SAVED_FILE.exec(name) ?? [];
     return cluster === basename(dir) && stamp > fileStamp(createdAt);
   };
-  const files = listNames(dirname(dir))
+  const files = listNames(savedFilesFolder(dir))
     .filter(isOwn)
-    .map((name) => `  ${resolve(dirname(dir), name)}`);
+    .map((name) => `  ${resolve(savedFilesFolder(dir), name)}`);
   return files.length === 0
     ? []
     : ['An earlier stop has saved keys that were only in memory. You can restore them from:', ...files];
