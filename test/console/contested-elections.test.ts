@@ -97,7 +97,7 @@ const CASES: Readonly<Record<string, Case>> = {
     run: (simulation) => failOver(simulation, (from, to) => `--drop 1 --only ${from < to ? 'pre-vote' : 'vote'}`),
     shows: /2 faults end, including link n\d n\d/,
   },
-  'split votes': { run: (simulation) => failOver(simulation, () => '--delay 60ms'), shows: /are split/ },
+  'split votes': { run: (simulation) => failOver(simulation, () => '--delay 60ms'), shows: /are split: n\d has received/ },
   'requests that arrive after the victory': { run: withTwoRivals(1), shows: /a working leader is not replaced/ },
   'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
   'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },

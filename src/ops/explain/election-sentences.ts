@@ -244,7 +244,9 @@ function explainRefusal({ voter, rule, votedFor, isPreVote }: Claim<'refusal'>, 
 function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): StepDescription {
   const { term, tallies, isSplit, nextCandidate } = claim;
   const candidates = tallies.map(({ candidate }) => candidate);
-  const counts = joinWithConjunction(tallies.map((tally) => `${tally.candidate} has ${countVotes(tally)}`));
+  // Further votes may have been cast, and still be on their way.
+  const verb = isSplit ? 'has received' : 'has';
+  const counts = joinWithConjunction(tallies.map((tally) => `${tally.candidate} ${verb} ${countVotes(tally)}`));
   const cause = isSplit ? `The votes of term ${term} are split` : `Too few votes of term ${term} have arrived in time`;
   const nextMove = candidates.includes(nextCandidate) ? 'tries again' : 'tries next';
   return {
