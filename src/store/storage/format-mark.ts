@@ -104,7 +104,7 @@ export const REWRITE_MARK = `unless a newer release has run on these data, write
 
 export class UnreadableMarkError extends StorageError {
   constructor(file: string) {
-    const detail = 'this file is damaged, or a newer release has marked these data in a way that this one cannot read';
+    const detail = 'this file is damaged, or a newer release has marked these data and this one cannot read the mark';
     super({ kind: 'version', file, offset: null, detail, nextStep: `Keep the folder, and ${REWRITE_MARK}` });
   }
 }
