@@ -22,7 +22,11 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     title: 'A recovery continues an entry that a record in the hole has replaced',
     source: 'decision 13: damaged logs',
     edits: [{ file: 'store/storage/wal/salvage.ts', find: 'if (followsHole) this.#terms = [];', replace: '' }],
-    caught: { by: 'test', file: 'ops/cluster/recovery/join/join-disks.test.ts', name: 'have no link across a hole' },
+    caught: {
+      by: 'test',
+      file: 'ops/cluster/recovery/join/join-disks.test.ts',
+      name: 'joined logs (after a start: false) > have no link across a hole',
+    },
   },
   {
     name: 'old-log-joins-recovered-cluster',
