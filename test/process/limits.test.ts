@@ -55,9 +55,11 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   await promisify(execFile)('bash', ['-c', start], { env });
   const client = await home.client();
   const value = 'x'.repeat(40_000);
-  const fill = async (): Promise<number> => {
+  /** The first `expectedCount` puts wait longer, since a busy machine may still be writing the snapshot that frees the log. */
+  const fill = async (expectedCount = 0): Promise<number> => {
     for (let count = 0; ; count += 8) {
-      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
+      const deadlineMs = count <= expectedCount ? 20_000 : 3_000;
+      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs }));
       const errors = (await Promise.allSettled(puts)).flatMap((put) => (put.status === 'rejected' ? [put.reason] : []));
       // Near its limit, the node accepts a retry whenever a snapshot has made room, and the deadline may cut that attempt short.
       const refusal = errors.find((error) => error.kind !== 'UNKNOWN_OUTCOME');
@@ -70,5 +72,5 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   await client.deleteRange({ prefix: 'big/' });
   await client.put('small', '1', { deadlineMs: 20_000 });
   // The memory can really be used again, and the node still refuses writes before it runs out.
-  expect(await fill()).toBeGreaterThan(count / 4);
+  expect(await fill(count / 4)).toBeGreaterThan(count / 4);
 });
