@@ -1,7 +1,7 @@
 /** Draws the cluster's findings, the most serious first: as a panel of the overview, and as a page to choose a remedy from. */
 
 import { clamp } from '../../base/numbers.ts';
-import { sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import { sanitizeUntrustedText, truncateTextToWidth, wrapTextByWord } from '../../base/text/cell-width.ts';
 import { formatRemedy, formatRemedySteps, markOf } from '../../ops/commands/remedy.ts';
 import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
@@ -35,10 +35,10 @@ export function renderFindingsPanel(state: State, width: number, height: number,
   // Outages are shown in the header.
   for (const finding of problems.filter((each) => !isOutage(each))) {
     const remedy = formatRemedy(finding.remedy, remedyTarget(state));
-    const next = [
-      ...wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs).slice(0, PANEL_LINES),
-      ...(remedy === '' ? [] : wrapRows(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs).slice(0, PANEL_LINES)),
-    ];
+    const textLines = Math.min(PANEL_LINES, height - 1);
+    const next = [...wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs, textLines)];
+    const remedyLines = Math.min(PANEL_LINES, height - 1 - next.length);
+    if (remedyLines > 0) next.push(...wrapRows(`   ${glyphs.arrow} `, remedy, 'key', width, glyphs, remedyLines));
     if (rows.length > 0 && rows.length + next.length >= height) break;
     rows.push(...next);
     shown += 1;
@@ -49,7 +49,7 @@ export function renderFindingsPanel(state: State, width: number, height: number,
     span(keyFor(state.keymap, 'findings'), 'key'),
     dim(' for details'),
   ];
-  return [panelTitle(`PROBLEMS ${problems.length}`, width, glyphs, remark), ...rows].slice(0, height);
+  return [panelTitle(`PROBLEMS ${problems.length}`, width, glyphs, remark), ...rows];
 }
 
 /** Draws each problem with its evidence and its remedy, scrolled so that the one under the cursor is fully visible. */
@@ -78,7 +78,19 @@ export function renderNodeFindings(state: State, id: string, width: number, glyp
     .flatMap((finding) => wrapRows(`${markOf(finding)} `, describeFinding(finding), styleOf(finding), width, glyphs));
 }
 
-function wrapRows(lead: string, text: string, style: Style, width: number, glyphs: Glyphs): readonly Row[] {
-  const lines = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), width - lead.length - 1, glyphs.ellipsis);
+/** A longer text ends in an ellipsis, since a command that lacks its last words would look complete. */
+function wrapRows(
+  lead: string,
+  text: string,
+  style: Style,
+  width: number,
+  { ellipsis }: Glyphs,
+  maxRows: number = Number.POSITIVE_INFINITY,
+): readonly Row[] {
+  const textWidth = width - lead.length - 1;
+  const wrapped = wrapTextByWord(sanitizeUntrustedText(text, MAX_TEXT_CELLS), textWidth, ellipsis);
+  const lines = wrapped.slice(0, maxRows);
+  if (wrapped.length > maxRows)
+    lines[maxRows - 1] = truncateTextToWidth(wrapped.slice(maxRows - 1).join(' '), textWidth, ellipsis);
   return lines.map((line, i) => [span(' '), span(i === 0 ? lead : ' '.repeat(lead.length), style), span(line, style)]);
 }
