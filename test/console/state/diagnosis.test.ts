@@ -116,6 +116,11 @@ describe('the diagnosis on the status line', () => {
     });
   });
 
+  it('says that no log is undamaged if all are under repair', () => {
+    const alone = withNode(fakeClusterStatus(1), 'n1', {}, { role: 'follower', repairing: true });
+    expect(summarize({ ...alone, leader: null }).text).toContain('n1 lost entries, and no voter has an undamaged log.');
+  });
+
   it('describes a cluster of one node', () => {
     expect(summarize(fakeClusterStatus(1)).text).toBe('A single node: while it is down, there are no reads and no writes.');
   });

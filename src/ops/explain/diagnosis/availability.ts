@@ -205,7 +205,9 @@ function findWhyLeaderless(cluster: ClusterStatus, quorum: number, unknown: read
   if (waitsFor !== undefined && (intact >= quorum || !hasHalted))
     return { kind, ...no(`leader: ${waitsFor}`), ...endWait(cluster, unknown) };
   if (intact < quorum) {
-    const cause = `${list(damaged)} lost entries, and ${formatCountWithNoun(intact, 'undamaged log')} cannot elect a leader`;
+    const rest =
+      intact === 0 ? 'no voter has an undamaged log' : `${formatCountWithNoun(intact, 'undamaged log')} cannot elect a leader`;
+    const cause = `${list(damaged)} lost entries, and ${rest}`;
     const evidence = waitsFor === undefined ? [] : [`${waitsFor}.`];
     const remedy = [...mountMissingVolumes(cluster), ...recoverFromLostDisks(cluster)];
     return { kind, nodes: damaged, ...writesAre('stopped', cause), evidence, remedy };
