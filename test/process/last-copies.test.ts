@@ -2,8 +2,11 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { ClusterError } from '../../src/base/cluster-error.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
+import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { testCluster } from './in-home.ts';
@@ -71,6 +74,21 @@ it('saves a paused node, and names the file again when a start or a recovery fai
   expect(err).toContain(file);
   expect(err).toContain('`raftkv-tui recover --cluster default');
   expect((await cli(cluster, 'recover')).err).toContain(file);
+});
+
+it('saves a node that loses its log during a start that fails', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key last-copy');
+  await cli(cluster, 'stop');
+  const waitForLeader: typeof STORE_ENGINE.waitForLeader = async (...given) => {
+    await STORE_ENGINE.waitForLeader(...given);
+    deleteLog(cluster, 'n1');
+    throw new ClusterError('No leader was elected.');
+  };
+  const error = await startCluster({ home: cluster.home, engine: { ...STORE_ENGINE, waitForLeader } }).catch((caught) => caught);
+  const [file = 'no file'] = listBackups(cluster);
+  expect(error.message).toContain(file);
+  expect((await cli(cluster, `backup --verify ${file}`)).out).toContain('1 key');
 });
 
 it('warns a script of a node that it cannot save, and stops it', async () => {
