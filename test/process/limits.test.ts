@@ -3,10 +3,11 @@ import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import { pause } from '../../src/base/wait.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
 import { needsBuild } from '../support/needs-build.ts';
-import { freshHome } from './in-home.ts';
+import { freshHome, until } from './in-home.ts';
 
 // Stripping the types of the source takes more memory than the limit below allows.
 needsBuild();
@@ -55,11 +56,9 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   await promisify(execFile)('bash', ['-c', start], { env });
   const client = await home.client();
   const value = 'x'.repeat(40_000);
-  /** The first `expectedCount` puts wait longer, since a busy machine may still be writing the snapshot that frees the log. */
-  const fill = async (expectedCount = 0): Promise<number> => {
-    for (let count = 0; ; count += 8) {
-      const deadlineMs = count <= expectedCount ? 20_000 : 3_000;
-      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs }));
+  const fill = async (first = 0): Promise<number> => {
+    for (let count = first; ; count += 8) {
+      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
       const errors = (await Promise.allSettled(puts)).flatMap((put) => (put.status === 'rejected' ? [put.reason] : []));
       // Near its limit, the node accepts a retry whenever a snapshot has made room, and the deadline may cut that attempt short.
       const refusal = errors.find((error) => error.kind !== 'UNKNOWN_OUTCOME');
@@ -70,7 +69,15 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   };
   const count = await fill();
   await client.deleteRange({ prefix: 'big/' });
+  const readSnapshotIndex = async () => (await client.status(asNodeId('n1'))).snapshotIndex;
+  const snapshotAtDelete = await readSnapshotIndex();
   await client.put('small', '1', { deadlineMs: 20_000 });
+  let refilled = await fill();
+  if (refilled <= count / 4) {
+    // A snapshot that began before the delete keeps the deleted values until it is written, which a busy machine delays.
+    await until(async () => (await readSnapshotIndex()) > snapshotAtDelete);
+    refilled = await fill(refilled);
+  }
   // The memory can really be used again, and the node still refuses writes before it runs out.
-  expect(await fill(count / 4)).toBeGreaterThan(count / 4);
+  expect(refilled).toBeGreaterThan(count / 4);
 });
