@@ -70,6 +70,7 @@ it.each(['undo', 'heal'])('fails %s if the node does not start, and prints the l
   writeFileSync(file, '{');
   const failed = await run(`fault ${command}`);
   expect(failed).toMatchObject({ exit: 1, out: '', err: expect.stringMatching(/n1 cannot start: .*node\.json/) });
+  expect(await run('fault heal')).toMatchObject({ exit: 0, out: expect.stringMatching(/n1 is down.*fault restart n1/) });
   writeFileSync(file, config);
   expect(await run(/with: raftkv-tui (.*)/.exec(failed.err)?.[1] ?? '')).toMatchObject({ exit: 0 });
   expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'up' });

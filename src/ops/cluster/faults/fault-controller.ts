@@ -64,6 +64,8 @@ export interface FaultHost {
   /** Asks a running node. Absent if no node applies faults to clients. */
   clientFaultSupport?(node: NodeId): Promise<ClientFaultSupport>;
   assertCanStart?(restarted?: readonly NodeId[]): Promise<void>;
+  /** The line that starts these nodes. */
+  startCommand?(nodes: readonly NodeId[]): string;
   assertCanLosePower?(node: NodeId): Promise<unknown>;
 }
 
@@ -140,8 +142,20 @@ export class FaultController {
         const active = ledger.faults.map((fault) => fault.id).join(', ');
         throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`);
       }
-      return this.#end(ledger, (fault) => id === null || fault.id === id, onStarted);
+      const result = await this.#end(ledger, (fault) => id === null || fault.id === id, onStarted);
+      const notes = ledger.faults.length === 0 ? await this.#describeDownNodes() : [];
+      return notes.length === 0 ? result : { ...result, notes };
     });
+  }
+
+  /** A node can be down without a fault, as after a heal that could not start it. */
+  async #describeDownNodes(): Promise<readonly string[]> {
+    if (this.#host.startCommand === undefined) return [];
+    const states = await this.#states(this.#nodes);
+    const down = this.#nodes.filter((node) => states.get(node) === 'down');
+    if (down.length === 0) return [];
+    const advice = down.length === 1 ? 'is down. Start it' : 'are down. Start them';
+    return [`${down.join(', ')} ${advice} with: ${this.#host.startCommand(down)}`];
   }
 
   /** Heals the newest fault of the cluster, or restores its previous setting if it is a changed link fault. */

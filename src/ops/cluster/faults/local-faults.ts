@@ -6,6 +6,7 @@ import { withClusterFolderLock } from '../files/control-lock.ts';
 import { readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses } from '../files/find-cluster.ts';
+import { cliCommandForCluster } from '../files/home.ts';
 import { assertFoldersPresent } from '../launch/lost-files.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { adviseStart, assertCanStartAgain, findProgramProblem } from '../launch/restart-check.ts';
@@ -42,6 +43,7 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
       if (config !== null) await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
       await assertCanStartAgain(dir, restarted);
     },
+    startCommand: (nodes) => cliCommandForCluster(dir, `fault restart ${nodes.join(',')}`),
     assertCanLosePower: (node) => readDiskOperationLog(dir, node),
   };
   return new FaultController(host, owner);
