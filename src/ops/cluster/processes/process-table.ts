@@ -173,6 +173,18 @@ export async function commandLineOf(pid: number): Promise<string> {
   return ps(['command'], '-ww', '-p', String(pid)).catch(() => '');
 }
 
+/** The command line of each process, by pid. Without /proc, asking for them one by one would start `ps` hundreds of times. */
+export async function listCommandLines(): Promise<ReadonlyMap<number, string>> {
+  const commands = new Map<number, string>();
+  if (HAS_PROC) {
+    for (const { pid } of await listProcesses()) commands.set(pid, await commandLineOf(pid));
+    return commands;
+  }
+  const table = await ps(['pid', 'command'], '-ww', '-A');
+  for (const [, pid, command = ''] of table.matchAll(/^ *(\d+) (.*)$/gm)) commands.set(Number(pid), command);
+  return commands;
+}
+
 /** Whether a process was started with this environment variable. Works only on Linux. */
 export function hasVariable(pid: number, name: string): boolean {
   return `\0${procText(`${pid}/environ`)}`.includes(`\0${name}=`);
@@ -198,5 +210,6 @@ async function ps(columns: readonly string[], ...selection: readonly string[]): 
   // On BSD systems, all text after the first "=" of an argument is a column header. So each column needs its own argument.
   const args = [...columns.flatMap((name) => ['-o', `${name}=`]), ...selection];
   // A start time identifies a process, so it must not depend on the user's language or time zone.
-  return (await promisify(execFile)('ps', args, { env: { ...process.env, LC_ALL: 'C', TZ: 'UTC0' } })).stdout.trim();
+  const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC0' };
+  return (await promisify(execFile)('ps', args, { env, maxBuffer: Number.POSITIVE_INFINITY })).stdout.trim();
 }
