@@ -20,6 +20,11 @@ function simulateOnce(options: SimOptions): Promise<SimResult> {
 }
 
 describe('a simulated cluster', () => {
+  // Each seed has its own time limit, since one limit for all of them would measure the load of the machine.
+  it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('violates no invariant with seed %i', async (seed) => {
+    expect((await simulateOnce(generateSimOptions(seed))).failure).toBeNull();
+  });
+
   it('keeps every invariant under faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
     for (let seed = 1; results.length < SEEDS; seed += 1) {
