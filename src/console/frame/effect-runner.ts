@@ -58,6 +58,11 @@ export interface EffectContext {
   saveRecording(file: string | null): Promise<string>;
 }
 
+interface OrderedWork {
+  readonly action: ClusterAction | null;
+  readonly usesKeys: boolean;
+}
+
 const MAX_SHOWN = 200;
 
 export class EffectRunner {
@@ -171,7 +176,10 @@ export class EffectRunner {
     const label = task.journeyLabel;
     const followed =
       label === undefined ? null : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
-    const result = await task.run({ driver: followed?.driver ?? driver, signal: running.signal, openEditor });
+    const context = { driver: followed?.driver ?? driver, signal: running.signal, openEditor };
+    const result = await (followed === null
+      ? task.run(context)
+      : this.#serialize({ action: null, usesKeys: true }, () => task.run(context)));
     followed?.end();
     const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
     this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
@@ -285,10 +293,11 @@ export class EffectRunner {
     const run = async (): Promise<void> => {
       const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
       if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
-      const result = await this.#serialize(action, () => runTypedLine(prepared.command, line, context));
+      const usesKeys = spec?.group === 'keys and values';
+      const result = await this.#serialize({ action, usesKeys }, () => runTypedLine(prepared.command, line, context));
       batcher.flush();
       followed.onResult(prepared.command, result);
-      const hidesValues = this.#deps.driver.dialect?.hidesValues === true && spec?.group === 'keys and values';
+      const hidesValues = this.#deps.driver.dialect?.hidesValues === true && usesKeys;
       finish(
         markAsPast(result, spec, moment, this.#deps.state().wall),
         changes && (result.toEdit ?? result.toRevert) === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
@@ -301,10 +310,10 @@ export class EffectRunner {
     defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
   }
 
-  /** Healing waits for the faults that were asked for before it. */
-  async #serialize(action: ClusterAction | null, run: () => Promise<CommandResult>): Promise<CommandResult> {
-    if ((action?.type === 'heal' || action?.type === 'undo') && this.#injecting.size > 0)
-      await Promise.allSettled(this.#injecting);
+  /** Healing and the use of keys wait for the faults that were asked for before them. A fault is drawn before the nodes have it. */
+  async #serialize<Result>({ action, usesKeys }: OrderedWork, run: () => Promise<Result>): Promise<Result> {
+    const followsFaults = usesKeys || action?.type === 'heal' || action?.type === 'undo';
+    if (followsFaults && this.#injecting.size > 0) await Promise.allSettled(this.#injecting);
     const result = run();
     if (action !== null && isLastingFaultAction(action)) this.#injecting.add(result);
     return result.finally(() => this.#injecting.delete(result));
@@ -319,9 +328,9 @@ export class EffectRunner {
   async #act({ id, line, action, where, discardsUnsaved }: Effect & { type: 'act' }): Promise<void> {
     const late = new LateQuestion();
     const options = discardsUnsaved === true ? {} : { confirmUnsaved: late.confirmUnsaved };
-    const result = await this.#serialize(action, () => runAction(this.#deps.driver, action, {}, options)).catch(
-      (error: unknown) => commandResultFromError(error, true),
-    );
+    const result = await this.#serialize({ action, usesKeys: false }, () =>
+      runAction(this.#deps.driver, action, {}, options),
+    ).catch((error: unknown) => commandResultFromError(error, true));
     const command = { id, line, action, where };
     this.#deps.dispatch(late.toMessage(command) ?? { type: 'finished', ...command, result, change: nameChange(line, action) });
   }
