@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
-import { mutuallyReachableNodes } from './connectivity.ts';
+import { computeConnectivity, mutuallyReachableNodes } from './connectivity.ts';
 import { isReporting, observeConnectivity } from './diagnosis/reports.ts';
 
 export interface NodeFailure {
@@ -16,7 +16,9 @@ export interface NodeFailure {
 
 /** Null if the node reaches a majority of the voters. */
 function findMinority(status: ClusterStatus, id: NodeId): { readonly text: string; readonly needed: number } | null {
-  const links = observeConnectivity(status);
+  const observed = observeConnectivity(status);
+  // The nodes need some seconds to report a cut as silence.
+  const links = { ...observed, cuts: new Set([...observed.cuts, ...computeConnectivity(status).cuts]) };
   const reached = mutuallyReachableNodes(id, links).filter((other) => links.voters.includes(other)).length;
   const needed = majority(links.voters.length);
   const noun = links.voters.length === links.all.length ? 'nodes' : 'voters';
