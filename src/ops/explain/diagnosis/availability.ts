@@ -64,7 +64,9 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
   const { firstSteps = [], ignores = [], lastResort = [], withoutCause = [runCommand('why', 'leader')], ...found } = symptom;
   const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0);
   const faults = [...new Set(causes.flatMap((cause) => cause.faults ?? []))];
-  const repairs = mergeSteps(cluster, [...firstSteps, ...causes.flatMap(({ remedy }) => remedy)]);
+  const parts = causes.map(({ remedy }) => splitAtSecondLook(remedy));
+  const merged = mergeSteps(cluster, [...firstSteps, ...parts.flatMap(({ before }) => before)]);
+  const repairs = [...merged, ...parts.flatMap(({ after }) => after)];
   const needsLastResort = faults.length === 0 && !repairs.some((step) => isCommand(step, 'recover'));
   const remedy = repairs.length === 0 ? withoutCause : [...repairs, ...(needsLastResort ? lastResort : [])];
   return {
@@ -76,6 +78,12 @@ export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): 
     causes: found.remedy === undefined || found.kind === 'quorum' ? causes : [],
     ...found,
   };
+}
+
+/** If a remedy runs `doctor` again on a condition, its steps from there on wait for the repairs of all other causes. */
+function splitAtSecondLook(remedy: readonly RemedyStep[]): Record<'before' | 'after', readonly RemedyStep[]> {
+  const index = remedy.findIndex((step) => step.type === 'command' && step.name === 'doctor' && step.when !== undefined);
+  return index < 0 ? { before: remedy, after: [] } : { before: remedy.slice(0, index), after: remedy.slice(index) };
 }
 
 /** A step with a condition is only an alternative, so it is never joined with others. */

@@ -1,26 +1,30 @@
 /** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
-import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { describeReplacedNode } from '../../../store/net/connect-problem.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
 import type { PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
-import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import { findLostFiles } from './lost-files.ts';
 import {
-  addressOf,
   backUp,
-  canRecoverLive,
   hostOf,
   isLocal,
   onMachines,
   reachAllMembers,
   recoverFromLostDisks,
   refillNodes,
-  restoreLive,
   startNodes,
 } from './remedies.ts';
-import { findRefuser, isInOldCluster, isReporting, needsStart, type ReportingNode, reportOn } from './reports.ts';
+import {
+  findRefuser,
+  hasWholeMajority,
+  isInOldCluster,
+  isReporting,
+  needsStart,
+  type ReportingNode,
+  reportOn,
+} from './reports.ts';
 
 type RefusedCopy = NonNullable<PeerConnectionStatus['refusedCopy']>;
 
@@ -43,58 +47,6 @@ export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonl
     ...nodes.flatMap((node) => findRefusedDisk(cluster, node)),
     ...copies,
     ...nodes.flatMap((node) => findRefilledDisk(cluster, node)),
-  ];
-}
-
-/** Whether the voters that have not lost data can form a majority, once they all run. */
-function hasWholeMajority(cluster: ClusterStatus): boolean {
-  const voters = listVoters(cluster);
-  const lost = cluster.nodes.filter(
-    ({ id, status }) =>
-      voters.includes(id) && (status?.halted !== undefined || status?.repairing || findRefuser(cluster, id) !== undefined),
-  );
-  return voters.length - lost.length >= majority(voters.length);
-}
-
-/** One finding for all such nodes, so that no step restarts one of them before the data are saved. */
-function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
-  const [best] = cluster.nodes.filter(isReporting).sort((a, b) => b.status.revision - a.status.revision);
-  if (nodes.length === 0 || best === undefined) return [];
-  const ids = nodes.map(({ id }) => id);
-  const verbOf = ({ status }: ReportingNode): string => (status.halted?.cause === 'files-removed' ? 'removed' : 'replaced');
-  const text = `Data files of ${list(ids)} were ${list([...new Set(nodes.map(verbOf))], 'or')}: ${ids.length === 1 ? 'it does' : 'they do'} not serve.`;
-  const evidence = nodes.map(
-    (node) => `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
-  );
-  const finding = { ...HALTED, nodes: ids, text };
-  const isSafe = hasWholeMajority(cluster);
-  if (isSafe && cluster.leader !== null)
-    return [
-      { ...finding, evidence: [...evidence, 'The other nodes have all acknowledged writes.'], remedy: refillNodes(cluster, ids) },
-    ];
-  const next = isSafe ? refillNodes(cluster, ids) : restoreFrom(cluster, `${best.id}.backup`);
-  return [
-    {
-      ...finding,
-      evidence: [...evidence, `No running node has a newer revision than ${best.id}.`],
-      remedy: [backUp(best.id), ...next],
-    },
-  ];
-}
-
-function restoreFrom(cluster: ClusterStatus, file: string): readonly RemedyStep[] {
-  const ids = cluster.nodes.map(({ id }) => id);
-  if (isLocal(cluster))
-    return [runCommand('stop'), runCommand('restore', file, String(ids.length), '--yes'), runCommand('start', '--detach')];
-  if (canRecoverLive(cluster)) {
-    const when = 'once that backup has succeeded';
-    return [...refillNodes(cluster, ids), restoreLive(file)].map((step) => ({ ...step, when }));
-  }
-  const machines = ids.map((id) => `--node ${id}=${addressOf(cluster, id)}`).join(' ');
-  return [
-    byHand(`run raftkv-tui restore ${file} ${machines} --out restored`),
-    onMachines(cluster, ids, 'stop each node, replace its folder with the one in restored, and start it'),
-    byHand('use --cluster ./restored from then on, and give its client.token and ca.crt to the clients'),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** What the nodes report of themselves and of each other. */
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
+import { majority } from '../../../base/majority.ts';
 import { isReplacedFailure } from '../../../store/net/connect-problem.ts';
 import { isPeerSilent, type MemberStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
@@ -129,4 +130,14 @@ export function findRefuser({ leader, nodes }: ClusterStatus, id: NodeId): Obser
     const { copy, kind, member } = reportOn(peer, id)?.refusedCopy ?? {};
     return kind === 'older' && copy?.url === member?.url && copy?.ip === member?.ip && peer.status?.halted === undefined;
   });
+}
+
+/** Whether the voters that have not lost data can form a majority, once they all run. */
+export function hasWholeMajority(cluster: ClusterStatus): boolean {
+  const voters = listVoters(cluster);
+  const lost = cluster.nodes.filter(
+    ({ id, status }) =>
+      voters.includes(id) && (status?.halted !== undefined || status?.repairing || findRefuser(cluster, id) !== undefined),
+  );
+  return voters.length - lost.length >= majority(voters.length);
 }
