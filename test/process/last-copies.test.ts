@@ -51,6 +51,7 @@ it.each([
   for (const [, advised = ''] of stopped.err.matchAll(/^ +raftkv-tui ((?:restore|start) .*)/gm))
     expect(await cli(cluster, advised)).toMatchObject({ exit: 0 });
   expect((await cli(cluster, 'get key')).out).toContain('last-copy');
+  expect(listBackups(cluster).filter((path) => existsSync(join(path, 'default', 'n1', 'data')))).toHaveLength(1);
 });
 
 it('saves it after its console was killed, and start then warns of deleted data folders', async () => {
@@ -112,7 +113,7 @@ it('saves nothing while a majority serves, and never advises a restore over an i
   const { notes, saved } = await saveLastCopies(cluster.dir, null);
   expect(saved.map(({ node }) => node)).toEqual([first, second]);
   expect(notes.join('\n')).toMatch(/restore \S+ 3 .*--cluster default-2/);
-  expect(notes.join('\n')).not.toContain('--yes');
+  expect(notes.join('\n')).not.toMatch(/--yes|--replace/);
 });
 
 it('overwrites no file, and tries a second place before it gives up', async () => {

@@ -11,7 +11,12 @@ import type { BackupDescription } from '../../store/storage/snapshots/backup-for
 import { findCluster } from '../cluster/files/find-cluster.ts';
 import { parseHostNames, parseMachineAddresses } from '../cluster/files/machine-address.ts';
 import { createMachineFolders } from '../cluster/files/machine-folders.ts';
-import { assertClusterNameFree, createClusterFromBackup } from '../cluster/recovery/restore-cluster.ts';
+import {
+  assertClusterNameFree,
+  createClusterFromBackup,
+  type FormerCluster,
+  type RestoreClusterOptions,
+} from '../cluster/recovery/restore-cluster.ts';
 import { writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/node-flags.ts';
@@ -36,6 +41,8 @@ export async function runRestoreCommand(invocation: CliCommandInvocation<'restor
   if (node.length === 0 || out === null) {
     throw new UsageError('--node and --out must be used together', { next: 'leave both out for a cluster on this machine' });
   }
+  if (invocation.flags.replace)
+    throw new UsageError('--out writes a new folder, and replaces nothing', { next: 'leave out --replace' });
   return restoreForMachines(invocation, node, out);
 }
 
@@ -49,24 +56,35 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     throw new UsageError(`there is no backup file ${path}`, {
       next: `to restore a folder of keys: ${formatLine('argv', 'revert', [], { prefix: path, ...invocation.globals.clusterFlags })}`,
     });
-  if (!globals.yes) await assertClusterNameFree(which);
+  const ifExists = chooseIfExists(invocation);
+  if (ifExists === 'refuse') await assertClusterNameFree(which);
   // A snapshot, or a backup of release 0.2.0, has no quota.
   const replaced = await findCluster(which).catch(() => null);
   const restored = await load(invocation, replaced?.file.options.quotaBytes);
-  const { dir, file } = await createClusterFromBackup(
-    { ...which, ...restored.settings, count, replaces: globals.yes },
-    restored.seed,
-  );
+  const { dir, file, former } = await createClusterFromBackup({ ...which, ...restored.settings, count, ifExists }, restored.seed);
   warnOfExposedTokens(dir, io.err);
   warnOfLocalSettings(io, { dir, file });
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,
+    ...describeFormerCluster(former),
     `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
   ];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
-  await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored) });
+  const kept = former?.fate === 'kept' && { keptIn: former.home };
+  await printLinesOrJson(io, globals, lines, { ...cluster, ...toJson(restored), ...kept });
   return 0;
+}
+
+function chooseIfExists({ flags, globals }: CliCommandInvocation<'restore'>): RestoreClusterOptions['ifExists'] {
+  if (flags.replace) return 'keep';
+  return globals.yes ? 'delete' : 'refuse';
+}
+
+function describeFormerCluster(former: FormerCluster | null): readonly string[] {
+  if (former === null) return [];
+  const fate = former.fate === 'kept' ? `kept in ${former.home}, which commands accept as --home` : 'deleted';
+  return [`  old data:  ${fate}`, '  clients:   must connect again, since the cluster has new ports and tokens'];
 }
 
 async function restoreForMachines(

@@ -361,7 +361,8 @@ it('does not take a node of an older release for a silent one', async () => {
 it.each([
   ['recover --cluster ./prod', 'add --live'],
   ['recover --empty', '--empty needs --live'],
-  ['restore file --replace', '--replace needs --live'],
+  ['restore file --replace --again', '--again needs --live and --replace'],
+  ['restore file --replace --node n1=host1:7000 --out prod', 'leave out --replace'],
   ['recover --live --empty --destroyed n1', 'leave out --destroyed'],
   ['recover --destroyed n1', '--destroyed needs --live'],
   ['recover --live --cluster demo', 'leave out --live'],

@@ -194,18 +194,24 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
   });
 }
 
-/** Deletes a cluster with all its data. Rejects while one of its nodes runs, even if the node's pid file is missing. */
-export async function removeCluster(which: ClusterSelector): Promise<string> {
+/**
+ * Deletes a cluster with all its data, unless `remove` moves its folder elsewhere. Rejects while one of its nodes runs, even if the
+ * node's pid file is missing.
+ */
+export async function removeCluster(
+  which: ClusterSelector,
+  remove: (dir: string) => Promise<void> = deleteClusterDir,
+): Promise<string> {
   const { dir, ids } = await findClusterFolder(which);
   await withClusterFolderLock(dir, () =>
     withNodeDataLocked(dir, ids, async () => {
       // The proxy of etcd's members may not have noticed yet that they were killed.
       await syncProxy(dir);
-      if (CAN_MOVE_OPEN_FOLDERS) await deleteClusterDir(dir);
+      if (CAN_MOVE_OPEN_FOLDERS) await remove(dir);
     }),
   );
   // The locks are open files, so they had to be released. If another process has taken one since, the system refuses to move the folder.
-  if (!CAN_MOVE_OPEN_FOLDERS) await deleteClusterDir(dir);
+  if (!CAN_MOVE_OPEN_FOLDERS) await remove(dir);
   return dir;
 }
 

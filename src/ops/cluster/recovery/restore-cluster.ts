@@ -1,8 +1,8 @@
 /** Creates a new local cluster from the state in a backup. */
 
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
-import { ClusterError } from '../../../base/cluster-error.ts';
+import { basename, join } from 'node:path';
+import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
@@ -10,16 +10,27 @@ import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } 
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
-import { createPrivateFile } from '../files/private-files.ts';
+import { createPrivateFile, ensureClustersHome } from '../files/private-files.ts';
 import { createClusterFolder, removeCluster, type StartClusterOptions } from '../launch/lifecycle.ts';
+import { nameSavedHome } from '../saving/saved-files.ts';
 import { writeInitialNodeData } from './seed-data.ts';
 
 export interface RestoreClusterOptions
   extends ClusterSelector,
     Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'> {
   readonly count: number;
-  /** True: an existing cluster with the name of the restored one is deleted, once the new one is complete. */
-  readonly replaces: boolean;
+  /** What to do if a cluster has that name already. It is moved or deleted only once the new one is complete. */
+  readonly ifExists: 'refuse' | 'keep' | 'delete';
+}
+
+/** `home` is the folder that contains the kept cluster. */
+export type FormerCluster = { readonly fate: 'kept'; readonly home: string } | { readonly fate: 'deleted' };
+
+export interface RestoredCluster {
+  readonly dir: string;
+  readonly file: ClusterConfig;
+  /** Null if no cluster had that name. */
+  readonly former: FormerCluster | null;
 }
 
 export async function assertClusterNameFree(which: ClusterSelector): Promise<void> {
@@ -27,7 +38,7 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
   if ((await listNodeFolders(dir)) === null) return;
   throw new ClusterError(
     `There is already a cluster in ${dir}. Restore into another with --cluster NAME, or load the keys into this one with import. ` +
-      'To delete it and create a cluster of this store in its place, add --yes.',
+      'To create a cluster of this store in its place, add --replace, which keeps the old data, or --yes, which deletes them.',
   );
 }
 
@@ -35,11 +46,11 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
 export async function createClusterFromBackup(
   options: RestoreClusterOptions,
   seed: RestoredClusterInitialData,
-): Promise<{ readonly dir: string; readonly file: ClusterConfig }> {
-  const { replaces, ...which } = options;
+): Promise<RestoredCluster> {
+  const { ifExists, ...which } = options;
   const home = resolveClustersHome(which);
   const dir = resolveClusterDir(which);
-  if (!replaces) await assertClusterNameFree(which);
+  if (ifExists === 'refuse') await assertClusterNameFree(which);
   const draftHome = join(home, `.restore-${randomBytes(6).toString('hex')}`);
   try {
     const draft = await createClusterFolder({ ...which, home: draftHome });
@@ -51,15 +62,40 @@ export async function createClusterFromBackup(
     }
     await writeNodeConfigs(draft.dir, draft.file, ids);
     await fsyncClusterDir(draft.dir, ids);
-    if (replaces && (await listNodeFolders(dir)) !== null) await removeCluster(which);
+    const former = await makeRoom(which, ifExists);
     await rename(draft.dir, dir).catch(() => {
       throw new ClusterError(
         `${dir} was created by another program in the meantime. Check it with: ${cliCommandForCluster(dir, 'status')}`,
       );
     });
     await fsyncDir(home);
-    return { dir, file: draft.file };
+    return { dir, file: draft.file, former };
   } finally {
     await removeFolder(draftHome);
+  }
+}
+
+async function makeRoom(which: ClusterSelector, ifExists: RestoreClusterOptions['ifExists']): Promise<FormerCluster | null> {
+  const dir = resolveClusterDir(which);
+  if (ifExists === 'refuse' || (await listNodeFolders(dir)) === null) return null;
+  if (ifExists === 'delete') {
+    await removeCluster(which);
+    return { fate: 'deleted' };
+  }
+  const home = nameSavedHome(dir);
+  await removeCluster(which, () => moveIntoHome(dir, home));
+  await fsyncDir(home);
+  return { fate: 'kept', home };
+}
+
+async function moveIntoHome(dir: string, home: string): Promise<void> {
+  try {
+    await ensureClustersHome(home);
+    await rename(dir, join(home, basename(dir)));
+  } catch (cause) {
+    throw new ClusterError(
+      `Nothing was changed: ${dir} could not be moved to ${home} (${errorMessageOf(cause)}). Fix that, or restore into another cluster with --cluster NAME.`,
+      { cause },
+    );
   }
 }

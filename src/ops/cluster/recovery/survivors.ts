@@ -63,9 +63,9 @@ export const listUnreadable = (nodes: readonly SurvivingNodeData[]): readonly st
 function adviseWithoutData(nodeCount: number, clusterFlags: TypedFlags | undefined): string {
   if (clusterFlags === undefined) return `Restore a backup: ${formatLine('argv', 'restore FILE')}`;
   return [
-    `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], clusterFlags)}`,
+    `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], { ...clusterFlags, replace: true })}`,
     `Without a backup, delete the cluster before you start a new one: ${formatLine('argv', 'rm', [], clusterFlags)}`,
-    "Both commands delete the nodes' folders with any damaged files in data/wal and data/quarantine, so copy those first if you want to examine them.",
+    "rm deletes the nodes' folders with any damaged files in data/wal and data/quarantine, so copy those first if you want to examine them.",
   ].join('\n');
 }
 

@@ -114,7 +114,7 @@ function describeSaved({ file, keys, node, revision }: SavedCopy): string {
   return `${node} has lost its files, so its memory was saved: ${formatCountWithNoun(keys, 'key')} at revision ${revision} in ${file}`;
 }
 
-/** A restore in place deletes every folder, so it is advised only if no node can have newer data than the backup. */
+/** A restore in place is advised only if every node was saved, since the disk of any other may have newer data. */
 function adviseRestore(dir: string, { nodes }: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {
   const [newest] = saved.toSorted((a, b) => b.revision - a.revision);
   if (newest === undefined) return [];
@@ -122,10 +122,11 @@ function adviseRestore(dir: string, { nodes }: ClusterConfig, saved: readonly Sa
   const target = isInPlace ? dir : findUnusedClusterDir(dir);
   const restore = formatLine('argv', 'restore', [newest.file, String(nodes.length)], {
     ...clusterFlagsOfFolder(target),
-    yes: isInPlace,
+    replace: isInPlace,
   });
   const purpose = isInPlace
     ? 'To continue with those keys, run this while the cluster is stopped:'
     : 'The other nodes may have newer data on their disks. To open the saved keys as a second cluster, run:';
-  return [purpose, `  ${restore}`, `  ${cliCommandForCluster(target, 'start --detach')}`];
+  const note = 'If you are following the steps of doctor, skip the advice below and continue with them.';
+  return [note, purpose, `  ${restore}`, `  ${cliCommandForCluster(target, 'start --detach')}`];
 }

@@ -1,4 +1,4 @@
-/** Names and finds the backups that commands have saved from the memory of a cluster's nodes. */
+/** Names and finds what commands have saved: backups from the memory of a cluster's nodes, and clusters that a restore replaced. */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { fileStamp } from '../files/private-files.ts';
@@ -9,6 +9,9 @@ const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
 export const savedFilesFolder = (dir: string): string => resolve(dirname(dir), '.saved');
 
 export const nameSavedFile = (dir: string, node: string): string => `${basename(dir)}-${node}-${fileStamp()}.backup`;
+
+/** The cluster keeps its name inside this folder, so every command reaches it with `--home`. */
+export const nameSavedHome = (dir: string): string => resolve(savedFilesFolder(dir), `${basename(dir)}-${fileStamp()}`);
 
 /** For a user who has missed the output of the stop. A restore creates the cluster again, so the files from before it are left out. */
 export function remindOfSavedFiles(dir: string, createdAt: number): readonly string[] {

@@ -53,9 +53,9 @@ export const RECOVERY_PROGRAMS = [
     flags: {
       live: flag.switch('load the backup over the network into running nodes; needs the admin token'),
       replace: flag.switch(
-        'with --live: replace a store that has keys, unless it has come from this backup; each node keeps its old data',
+        'replace a stopped local cluster, or with --live a store that has keys and has not come from this backup; the old data are kept',
       ),
-      again: flag.switch('with --replace: load a backup that was restored before, and discard the later changes'),
+      again: flag.switch('with --live and --replace: load a backup that was restored before, and discard the later changes'),
       destroyed: DESTROYED_FLAG,
       node: flag.list('the name and address of a node, as for init; repeat it for each machine', 'name=host:port'),
       out: flag.file('with --node: the folder to create; nothing is overwritten', 'dir'),
@@ -66,7 +66,7 @@ export const RECOVERY_PROGRAMS = [
     },
     examples: [
       'restore monday.backup 3 --cluster monday',
-      'restore monday.backup --yes',
+      'restore monday.backup --replace',
       'restore monday.backup --live --cluster ./prod',
       'restore monday.backup --live --replace --cluster ./prod',
       'restore monday.backup --node n1=host1:7000 --node n2=host2:7000 --node n3=host3:7000 --out prod',

@@ -124,7 +124,7 @@ describe('the plan of a recovery', () => {
 
   it('advises a local cluster without any data to restore a backup with as many nodes, or to begin again', async () => {
     await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], { cluster: 'demo' })).rejects.toThrow(
-      /restore FILE 3 --cluster demo\n.*rm --cluster demo\n.*quarantine/,
+      /restore FILE 3 --cluster demo --replace\n.*rm --cluster demo\n.*quarantine/,
     );
   });
 });
