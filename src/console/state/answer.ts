@@ -38,7 +38,13 @@ export function wrapAnswer(lines: readonly string[], columns: number): readonly 
   const plain = lines.map((line, i) => (i === 0 ? line.replace(`${ERROR_MARK}Refused`, 'Refused') : line.trimStart()));
   const texts = plain.map((line) => sanitizeUntrustedText(line, columns * (ANSWER_ROWS + 1)));
   if (texts.every((text) => measureTextWidth(text) <= room)) return texts;
-  const whole = texts.join(/[.!?]$/.test(texts[0] ?? '') ? ' ' : '; ');
+  const whole = joinLines(texts, /^ +[a-z]/.test(lines[1] ?? ''));
   const rows = wrapTextByWord(whole, room, '');
   return rows.length <= ANSWER_ROWS && rows.join(' ') === whole ? rows : null;
+}
+
+/** Advice begins in lower case, so it continues the sentence before it. */
+function joinLines([first = '', ...rest]: readonly string[], hasAdvice: boolean): string {
+  const start = hasAdvice ? first.replace(/(?<!\.)\.$/, '') : first;
+  return [start, ...rest].join(/[.!?]$/.test(start) ? ' ' : '; ');
 }

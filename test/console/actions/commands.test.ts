@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId, asRevision } from '../../../src/base/brand.ts';
 import { act } from '../../../src/console/actions/commands.ts';
 import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
+import { failedResult } from '../../../src/ops/commands/failure.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
 import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
@@ -54,6 +55,22 @@ it('lists a command before its effects, although it ends after them', () => {
     { type: 'finished', id, line: 'kill n2', where: 'key', result: { lines: [], json: null, exit: 0 }, change: 'kill n2' },
   );
   expect(ended.state.events.items.map(({ text }) => text)).toEqual(['kill n2', 'killed']);
+});
+
+it.each([
+  ['unknown', 'warn'],
+  ['definite', 'error'],
+] as const)('lists a failed write whose outcome is %s with the severity %s', (outcome, severity) => {
+  const result = failedResult('NO_QUORUM', outcome, 'There is no leader.', null, 4);
+  const { state } = send(consoleState(), {
+    type: 'finished',
+    id: 1,
+    line: 'put a 1',
+    where: 'prompt',
+    result,
+    change: 'put a 1',
+  });
+  expect(state.events.items).toMatchObject([{ severity }]);
 });
 
 it('shows a fault that is slow to begin, and heals after it', async () => {

@@ -45,7 +45,7 @@ it('asks one side of a partition, and explains its answers', async () => {
   expect(await ask(cluster, 'at n2 get color --consistency stale')).toContain('"red" n2 is up to date');
   await ask(cluster, 'partition n1,n2 / n3,n4,n5', 100);
   expect(await ask(cluster, 'at n1 put color grey --deadline 2s', 2_500)).toContain(
-    '(unknown) n1 reaches 2 of 5 nodes, and a write needs 3. The write may still be committed',
+    '(unknown) n1 reaches 2 of 5 nodes, and a write needs 3. The write may still be committed, or be discarded; read the key',
   );
   await ask(cluster, 'put color blue', 1_000);
   expect(await ask(cluster, 'at n2 put color green')).toContain(
@@ -66,7 +66,7 @@ it('makes a log conflict with the line that a refusal names, and offers to play 
   const cluster = await open();
   const line = 'at leader --isolate put x lost';
   await ask(cluster, 'isolate n5', 1_500);
-  expect(await ask(cluster, 'at n5 put x lost')).toContain(`heal, then ${line}`);
+  expect(await ask(cluster, 'at n5 put x lost')).toContain(`to cause a log conflict: heal, then ${line}`);
   await ask(cluster, 'heal', 1_000);
   await cluster.press('W');
   expect(await ask(cluster, line)).toContain('Read-only');

@@ -18,7 +18,7 @@ import { AT_COMMAND } from './at-command.ts';
 /** These need a watch, the client's session or the console's review, which are not tied to one node. */
 const CLUSTER_WIDE_COMMANDS: readonly string[] = ['watch', 'lock', 'claim', 'retry', 'revert'];
 const REFRESH_MS = 500;
-const LOG_CONFLICT_ADVICE = 'for a log conflict: heal, then at leader --isolate put x lost';
+const LOG_CONFLICT_ADVICE = 'to cause a log conflict: heal, then at leader --isolate put x lost';
 
 interface Target {
   readonly name: string;
