@@ -20,7 +20,7 @@ async function createFolder() {
 it.each([
   ['recover --yes', 'recover works only on the files of this store'],
   ['separate', 'separate works only on the files of this store'],
-  ['restore some.bak', 'delete it and create a cluster of this store in its place'],
+  ['restore some.bak', '--yes, which deletes them'],
 ])('%s explains its refusal and changes nothing', async (line, reason) => {
   const { home, dir, file } = await createFolder();
   const { exit, err } = await runCommand([...line.split(' '), '--home', home], {});

@@ -10,7 +10,7 @@ async function clusterWithOlderBackup() {
   const cli = (line: string) => runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
   const backup = join(home, '.older.backup');
   for (const line of ['put key older', `backup ${backup}`, 'put key newer']) expect(await cli(line)).toMatchObject({ exit: 0 });
-  return { cli, restore: `restore ${backup} 1`, saved: join(home, '.saved') };
+  return { cli, restore: `restore ${backup}`, saved: join(home, '.saved') };
 }
 
 it('keeps the former cluster with --replace, so that it can be started again', async () => {
@@ -20,8 +20,9 @@ it('keeps the former cluster with --replace, so that it can be started again', a
   await cli('stop');
   expect((await cli(restore)).err).toContain('--replace');
 
-  const { keptIn } = JSON.parse((await cli(`${restore} --replace --yes --json`)).out);
+  const { keptIn, nodes } = JSON.parse((await cli(`${restore} --replace --yes --json`)).out);
   expect(readdirSync(saved).map((name) => join(saved, name))).toEqual([keptIn]);
+  expect(nodes).toHaveLength(1);
   await cli('start --detach');
   expect((await cli('get key')).out).toBe('older');
   try {
@@ -41,5 +42,5 @@ it('changes nothing if it cannot keep the former cluster, and says so when --yes
   expect((await cli('get key')).out).toBe('newer');
   await cli('stop');
   expect((await cli(`${restore} --yes`)).out).toMatch(/old data: +deleted.*new ports and tokens/s);
-  expect((await cli(`${restore} --replace --cluster other`)).out).not.toContain('old data');
+  expect((await cli(`${restore} --replace --cluster other`)).out).toMatch(/old data: +none/);
 });

@@ -48,7 +48,7 @@ export async function runRestoreCommand(invocation: CliCommandInvocation<'restor
 
 async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise<number> {
   const { io, globals, args } = invocation;
-  const count = args[1] === undefined ? DEFAULT_NODES : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
+  const typedCount = args[1] === undefined ? null : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
   const which = clusterSelectionFromOptions(globals);
   const [path = ''] = args;
   // Comes first, because the next refusal offers to delete the cluster.
@@ -60,6 +60,8 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   if (ifExists === 'refuse') await assertClusterNameFree(which);
   // A snapshot, or a backup of release 0.2.0, has no quota.
   const replaced = await findCluster(which).catch(() => null);
+  const formerCount = ifExists === 'keep' ? replaced?.file.nodes.length : undefined;
+  const count = typedCount ?? formerCount ?? DEFAULT_NODES;
   const restored = await load(invocation, replaced?.file.options.quotaBytes);
   const { dir, file, former } = await createClusterFromBackup({ ...which, ...restored.settings, count, ifExists }, restored.seed);
   warnOfExposedTokens(dir, io.err);
@@ -67,7 +69,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const lines = [
     ...describe(restored, file.name),
     `  nodes:     ${count}`,
-    ...describeFormerCluster(former),
+    ...describeFormerCluster(former, file.name, ifExists),
     `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
   ];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
@@ -81,10 +83,16 @@ function chooseIfExists({ flags, globals }: CliCommandInvocation<'restore'>): Re
   return globals.yes ? 'delete' : 'refuse';
 }
 
-function describeFormerCluster(former: FormerCluster | null): readonly string[] {
-  if (former === null) return [];
-  const fate = former.fate === 'kept' ? `kept in ${former.home}, which commands accept as --home` : 'deleted';
-  return [`  old data:  ${fate}`, '  clients:   must connect again, since the cluster has new ports and tokens'];
+function describeFormerCluster(
+  former: FormerCluster | null,
+  cluster: string,
+  ifExists: RestoreClusterOptions['ifExists'],
+): readonly string[] {
+  if (former === null) return ifExists === 'keep' ? [`  old data:  none, since there was no cluster ${cluster}`] : [];
+  const clients = '  clients:   must connect again, since the cluster has new ports and tokens';
+  if (former.fate === 'deleted') return ['  old data:  deleted', clients];
+  const start = formatLine('argv', 'start', [], { cluster, home: former.home });
+  return [`  old data:  kept in ${former.home} until you delete it`, `  open them: ${start}`, clients];
 }
 
 async function restoreForMachines(

@@ -38,7 +38,7 @@ export async function assertClusterNameFree(which: ClusterSelector): Promise<voi
   if ((await listNodeFolders(dir)) === null) return;
   throw new ClusterError(
     `There is already a cluster in ${dir}. Restore into another with --cluster NAME, or load the keys into this one with import. ` +
-      'To create a cluster of this store in its place, add --replace, which keeps the old data, or --yes, which deletes them.',
+      'To replace it with a restored raftkv cluster, add --replace, which keeps the old data, or --yes, which deletes them.',
   );
 }
 

@@ -46,14 +46,14 @@ export const RECOVERY_PROGRAMS = [
         '<file>',
         'a backup, which may be gzipped, the data folder of a stopped node, or a snapshot from it; - reads standard input',
       ),
-      param('[count]', 'how many nodes on this machine, 1 to 9 (default 5)'),
+      param('[count]', 'how many nodes on this machine, 1 to 9 (default: 5, or as many as --replace finds)'),
     ],
     group: 'backup and recovery',
     summary: 'Create a cluster from a backup, on this machine, as one folder per machine, or in a running deployment.',
     flags: {
       live: flag.switch('load the backup over the network into running nodes; needs the admin token'),
       replace: flag.switch(
-        'replace a stopped local cluster, or with --live a store that has keys and has not come from this backup; the old data are kept',
+        'replace a stopped local cluster, or with --live a store that has keys and has not come from this backup; keeps the old data, while --yes alone deletes a local cluster',
       ),
       again: flag.switch('with --live and --replace: load a backup that was restored before, and discard the later changes'),
       destroyed: DESTROYED_FLAG,
