@@ -49,9 +49,9 @@ export async function auditCluster(
       if (!(check instanceof RpcError)) checks.set(id, check);
     }),
   );
-  for (const { id } of cluster.nodes.filter((node) => !answering.includes(node))) {
-    if (cluster.dir !== null) checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id)));
-    else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile));
+  for (const { id, state } of cluster.nodes.filter((node) => !answering.includes(node))) {
+    if (cluster.dir !== null) checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id), state));
+    else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile, state));
   }
   for (const [id, check] of checks) {
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
@@ -82,8 +82,10 @@ async function dialEtcdPort(
 }
 
 /** A node that does not answer cannot check itself, but its files are on this machine. */
-async function checkFromOutside(configFile: string): Promise<NodeCheck> {
-  const { loaded, problems } = await checkNextStart(configFile);
+async function checkFromOutside(configFile: string, state: ObservedNode['state']): Promise<NodeCheck> {
+  const { loaded, problems: found } = await checkNextStart(configFile);
+  // A paused node holds its own port. The check cannot know that if the lock file is gone.
+  const problems = found.filter(({ topic }) => state !== 'paused' || topic !== 'address');
   const fatal = loaded === null ? undefined : readRuns(loaded.dataDir).lastFatal;
   const errors = fatal === undefined ? [] : [{ agoMs: Math.max(0, Date.now() - fatal.time), text: fatal.error }];
   return { problems, names: [], errors };

@@ -66,7 +66,7 @@ it.each([
     type: 'finished',
     id: 1,
     line: 'put a 1',
-    where: 'prompt',
+    where: 'shell',
     result,
     change: 'put a 1',
   });

@@ -21,6 +21,9 @@ type Advice = Pick<Finding, 'evidence' | 'remedy'>;
 
 const AFTER_BACKUP = 'once that backup has succeeded';
 
+/** A refill needs a leader, and a node that is down may turn out to have lost its data too. */
+const AWAIT_LEADER: Advice = { evidence: [], remedy: [{ ...runCommand('doctor'), when: 'once the other nodes run' }] };
+
 /** One finding for all such nodes, so that no step restarts one of them before the data are saved. */
 export function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
   const [best] = cluster.nodes.filter(isReporting).sort(byNewestData);
@@ -37,7 +40,7 @@ export function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingN
     return [
       { ...finding, evidence: [...evidence, 'The other nodes have all acknowledged writes.'], remedy: refillNodes(cluster, ids) },
     ];
-  const next = isSafe ? { evidence: [], remedy: refillNodes(cluster, ids) } : adviseOnLostMajority(cluster, ids, best);
+  const next = isSafe ? AWAIT_LEADER : adviseOnLostMajority(cluster, ids, best);
   return [
     {
       ...finding,
@@ -150,7 +153,7 @@ function restoreFrom(cluster: ClusterStatus, lost: readonly string[], file: stri
   const machines = ids.map((id) => `--node ${id}=${addressOf(cluster, id)}`).join(' ');
   return [
     byHand(`run raftkv-tui restore ${file} ${machines} --out restored`),
-    onMachines(cluster, ids, 'stop each node, move its folder aside, copy the one in restored there, and start it'),
+    onMachines(cluster, ids, 'stop each node, rename its folder, copy the one in restored there, and start it'),
     byHand('use --cluster ./restored from then on, and give its client.token and ca.crt to the clients'),
   ];
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { asLogIndex } from '../../../../src/base/brand.ts';
+import { asLogIndex, asTerm } from '../../../../src/base/brand.ts';
 import { matchLog } from '../../../../src/ops/explain/diagnosis/log-match.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeLog } from '../../../support/fake-picture.ts';
@@ -22,7 +22,10 @@ function listLeaderLogs(elections: Choice[]) {
 
 function report(terms: number[], tailLength: number) {
   const kept = terms.slice(Math.max(0, terms.length - tailLength));
-  return { ...fakeLog(terms, 0), tail: { first: terms.length - kept.length + 1, terms: kept } } as MemberStatus;
+  return {
+    ...fakeLog(terms, 0),
+    tail: { first: asLogIndex(terms.length - kept.length + 1), terms: kept.map(asTerm) },
+  } as MemberStatus;
 }
 
 it('is never wrong about two logs, and always decides if their tails are whole', () => {

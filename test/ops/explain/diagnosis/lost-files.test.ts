@@ -93,3 +93,10 @@ it('advises keeping the backup if recover may prefer a log of a later term that 
   const finding = examine(cluster).find(({ kind }) => kind === 'halted');
   expect(finding?.evidence.join('\n')).toContain('keep n1.backup');
 });
+
+it('advises no refill before the other nodes can have elected a leader', () => {
+  const leaderless: ClusterStatus = { ...fakeClusterStatus(3), dir: '/clusters/demo', leader: null };
+  const withHalt = withNode(withNode(leaderless, 'n1', {}, { ...alone, halted }), 'n2', {}, alone);
+  const [outage] = examine(withNode(withHalt, 'n3', { state: 'down' }, null));
+  expect(outage?.fix).toMatch(/backup n1.*restart n3; once the other nodes run: doctor$/);
+});
