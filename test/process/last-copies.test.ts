@@ -1,5 +1,5 @@
 /** Commands that stop a local node first save the data that it has only in memory. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
@@ -9,7 +9,7 @@ import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { testCluster } from './in-home.ts';
+import { testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 type Folders = { readonly home: string; readonly dir: string };
@@ -75,6 +75,43 @@ it('saves a paused node, and names the file again when a start or a recovery fai
   expect(err).toContain(file);
   expect(err).toContain('`raftkv-tui recover --cluster default');
   expect((await cli(cluster, 'recover')).err).toContain(file);
+});
+
+/** Stops the only node after its data folder was replaced by a copy that lacks the second write. */
+async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
+  const cluster = await testCluster({ nodes: 1 });
+  const data = clusterFilePaths.data(cluster.dir, 'n1');
+  const copy = join(cluster.home, '.copy');
+  await cli(cluster, 'put key older');
+  await cli(cluster, 'fault pause n1');
+  cpSync(data, copy, { recursive: true, filter: (path) => !path.includes('.node.lock') });
+  await cli(cluster, 'fault resume n1');
+  await cli(cluster, 'put key newer');
+  await cli(cluster, 'fault pause n1');
+  rmSync(data, { recursive: true });
+  cpSync(copy, data, { recursive: true });
+  if (isPaused) expect((await cli(cluster, 'doctor')).out).not.toContain('EADDRINUSE');
+  else await cli(cluster, 'fault resume n1');
+  if (!isPaused) await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
+  await cli(cluster, 'stop');
+  return cluster;
+}
+
+it('saves a paused node whose files were replaced, and a start from the older copy says how to get the keys back', async () => {
+  const cluster = await stopWithOlderCopy({ isPaused: true });
+  const started = await cli(cluster, 'start --detach');
+  expect(started).toMatchObject({ exit: 0, err: expect.stringMatching(/revision 2 .* but the store has only revision 1/) });
+  for (const [, advised = ''] of started.err.matchAll(/^ +raftkv-tui (.*)/gm))
+    expect(await cli(cluster, advised)).toMatchObject({ exit: 0, err: expect.not.stringContaining('has only revision') });
+  expect((await cli(cluster, 'get key')).out).toBe('newer');
+});
+
+it('warns before a recovery that would keep less than a stop has saved', async () => {
+  const cluster = await stopWithOlderCopy({ isPaused: false });
+  for (const name of ['meta-a', 'meta-b']) rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), name));
+  const { err, exit } = await cli(cluster, 'recover');
+  expect(err).toMatch(/but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s);
+  expect(exit).toBe(2);
 });
 
 it('saves a node that loses its log during a start that fails', async () => {

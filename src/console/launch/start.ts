@@ -18,7 +18,7 @@ import {
   type StartedCluster,
   startCluster,
 } from '../../ops/cluster/launch/lifecycle.ts';
-import { remindOfSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
+import { listSavedFiles, remindOfSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
@@ -34,6 +34,7 @@ const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 const EMPTIED = 'No node had any data, so the store is empty.';
+const OLDER_THAN_SAVED = 'The store lacks writes that a stop has saved. Quit to see how to restore them.';
 const EMPTIED_ADVICE = 'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
@@ -70,6 +71,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
   if (started.wasEmptied) warnOfEmptyStore(invocation, started);
+  const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
   if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
@@ -78,10 +80,23 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
   const [, { explainMissingScreen, showClusterUntilExit }] = await importConsole();
   explainMissingScreen(invocation, 'To leave the nodes running and return at once, add --detach.');
+  const otherWarning = isOlderThanSaved ? OLDER_THAN_SAVED : warning;
   return showClusterUntilExit(invocation, driver, {
     startsTraffic: flags.traffic,
-    warning: started.wasEmptied ? EMPTIED : warning,
+    warning: started.wasEmptied ? EMPTIED : otherWarning,
   });
+}
+
+/** Resolves with whether it has warned. A usual start has no saved files, and must not wait for their reader to load. */
+async function warnIfOlderThanSaved(
+  { io }: CliCommandInvocation<'start'>,
+  { dir, file, revision }: StartedCluster,
+): Promise<boolean> {
+  if (revision === undefined || listSavedFiles(dir, file.createdAt).length === 0) return false;
+  const { warnOfNewerCopy } = await import('../../ops/cluster/saving/newer-copy.ts');
+  const lines = await warnOfNewerCopy(dir, file, 'running', revision);
+  for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
+  return lines.length > 0;
 }
 
 function warnOfEmptyStore({ io }: CliCommandInvocation<'start'>, { dir, file }: StartedCluster): void {

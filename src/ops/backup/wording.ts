@@ -61,7 +61,7 @@ function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {
   const lost = listMemberIds(configuration).filter((member) => !idsOf(intact).includes(member));
   const fate = listUnreadable(nodes).length === 0 ? 'lost' : 'left out';
   if (intact.length === 0) return `If there were later entries, they are ${fate}.`;
-  return `Later entries that only ${joinWithConjunction(lost)} had are ${fate}. Their number is unknown.`;
+  return `Later entries that only ${joinWithConjunction(lost)} had are ${fate}. Their number is unknown. If you have a newer backup, restore it instead.`;
 }
 
 export function warnOfUnreadable({ nodes }: FolderPlan): readonly string[] {

@@ -61,6 +61,7 @@ export interface StartedCluster {
   readonly warning?: string | undefined;
   readonly leader: string;
   readonly term: number;
+  readonly revision?: ClusterLeaderInfo['revision'];
   readonly tookMs: number;
   /** What the console that opens the cluster needs to take it over; null after a detached start. */
   readonly hold: ConsoleClusterHandover | null;
@@ -125,7 +126,7 @@ export async function startCluster(
           .filter((id) => hasNodeConfig(dir, id) && launched.problems.every(({ node }) => node !== id)),
       ),
     ]);
-    const { leader, term, problems, warning } = serving;
+    const { leader, term, revision, problems, warning } = serving;
     onProgress({ type: 'leader', node: leader, term });
     const tookMs = performance.now() - startedAt;
     return {
@@ -138,6 +139,7 @@ export async function startCluster(
       warning,
       leader,
       term,
+      revision,
       tookMs,
       hold,
     };

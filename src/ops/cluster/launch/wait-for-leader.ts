@@ -40,6 +40,8 @@ export interface LeaderWaitOptions {
 export interface ClusterLeaderInfo {
   readonly leader: string;
   readonly term: number;
+  /** The leader's revision. Absent for etcd. */
+  readonly revision?: number | undefined;
   /** Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority runs. */
   readonly problems: readonly UnavailableNode[];
   readonly warning?: string | undefined;
@@ -67,7 +69,7 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
       if (leader !== undefined) settledAt = Math.min(settledAt, performance.now() + SETTLE_MS);
       if (leader !== undefined && (nodes.silent.length === 0 || performance.now() >= settledAt)) {
         const problems = [...nodes.problems, ...listHaltedNodes(dir, statuses)];
-        return { leader: leader.id, term: leader.term, problems, warning: warnOfFewFiles(statuses) };
+        return { leader: leader.id, term: leader.term, revision: leader.revision, problems, warning: warnOfFewFiles(statuses) };
       }
       assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
       deadline.update(progress);

@@ -5,7 +5,6 @@
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { formatLine } from '../../../base/text/advised-line.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
@@ -17,9 +16,10 @@ import { mayHoldLog } from '../files/data-files.ts';
 import { clusterFilePaths, readUncheckedClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
-import { cliCommandForCluster, clusterFlagsOfFolder, findUnusedClusterDir } from '../files/home.ts';
+import { findUnusedClusterDir } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { resumeNode } from '../processes/processes.ts';
+import { listRestoreSteps } from './saved-files.ts';
 
 const STATUS_TIMEOUT_MS = 1_000;
 const HALT_TIMEOUT_MS = 2_000;
@@ -58,9 +58,25 @@ async function findEndangered(
   const running = processes.filter(({ state }) => state !== 'down');
   const answers = new Map(running.map((node) => [node.id, askMember(client, dir, node)]));
   const targets = await Promise.all((stopping ?? [...answers.keys()]).flatMap((id) => answers.get(id) ?? []));
-  const endangered = targets.filter((member) => member.hasLostFiles);
-  if (endangered.length === 0) return [];
-  return hasServingMajority(await Promise.all(answers.values())) ? [] : endangered;
+  // While other nodes continue to run, a resumed node could change what they do.
+  const isSuspect = (member: RunningMember): boolean => member.hasLostFiles || (member.isPaused && stopping === null);
+  const suspects = targets.filter(isSuspect);
+  if (suspects.length === 0 || hasServingMajority(await Promise.all(answers.values()))) return [];
+  const checked = await Promise.all(suspects.map((member) => (member.hasLostFiles ? member : checkPaused(client, dir, member))));
+  return checked.filter((member) => member.hasLostFiles);
+}
+
+/** A paused node notices that its files were replaced only once it runs. The stop would resume it too. */
+async function checkPaused(client: ClusterClient, dir: string, member: RunningMember): Promise<RunningMember> {
+  const pid = await resumeNode(dir, member.id).catch(() => null);
+  if (pid === null) return member;
+  const signal = AbortSignal.timeout(STATUS_TIMEOUT_MS);
+  const reportsLoss = async (): Promise<boolean> => {
+    const status = await client.status(member.id, { retry: false, signal }).catch(() => null);
+    return hasLostFiles(status?.halted ?? null);
+  };
+  const hasHalted = (await poll(reportsLoss, { timeoutMs: STATUS_TIMEOUT_MS, signal })) !== null;
+  return { ...member, isPaused: false, hasLostFiles: hasHalted };
 }
 
 const askStatus = (client: ClusterClient, id: NodeId): Promise<MemberStatus | null> =>
@@ -115,18 +131,14 @@ function describeSaved({ file, keys, node, revision }: SavedCopy): string {
 }
 
 /** A restore in place is advised only if every node was saved, since the disk of any other may have newer data. */
-function adviseRestore(dir: string, { nodes }: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {
+function adviseRestore(dir: string, config: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {
   const [newest] = saved.toSorted((a, b) => b.revision - a.revision);
   if (newest === undefined) return [];
-  const isInPlace = saved.length === nodes.length;
-  const target = isInPlace ? dir : findUnusedClusterDir(dir);
-  const restore = formatLine('argv', 'restore', [newest.file, String(nodes.length)], {
-    ...clusterFlagsOfFolder(target),
-    replace: isInPlace,
-  });
+  const isInPlace = saved.length === config.nodes.length;
+  const steps = listRestoreSteps(newest.file, config, isInPlace ? dir : findUnusedClusterDir(dir), { replace: isInPlace });
   const purpose = isInPlace
     ? 'To continue with those keys, run this while the cluster is stopped:'
     : 'The other nodes may have newer data on their disks. To open the saved keys as a second cluster, run:';
   const note = 'If you are following the steps of doctor, skip the advice below and continue with them.';
-  return [note, purpose, `  ${restore}`, `  ${cliCommandForCluster(target, 'start --detach')}`];
+  return [note, purpose, ...steps.map((step) => `  ${step}`)];
 }

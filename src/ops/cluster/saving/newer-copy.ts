@@ -1,0 +1,53 @@
+/** Warns if a stop has saved a higher revision than the disks have, since they then lack acknowledged writes. */
+import { createReadStream } from 'node:fs';
+import { SnapshotSummarizer } from '../../../store/kv/snapshot-summarizer.ts';
+import { SnapshotParser } from '../../../store/storage/snapshots/snapshot-format.ts';
+import type { SavedCopy } from '../driver.ts';
+import type { ClusterConfig } from '../files/file-schemas.ts';
+import { cliCommandForCluster } from '../files/home.ts';
+import { listRestoreSteps, listSavedFiles } from './saved-files.ts';
+
+type SavedRevision = Pick<SavedCopy, 'file' | 'revision'>;
+
+/** The store that has the `revision`: one that runs, or the one that a recovery is about to write. */
+type Store = 'running' | 'recovered';
+
+export async function warnOfNewerCopy(
+  dir: string,
+  config: ClusterConfig,
+  store: Store,
+  revision: number,
+): Promise<readonly string[]> {
+  const copies = await Promise.all(listSavedFiles(dir, config.createdAt).map(readRevision));
+  const [newest] = copies.filter((copy) => copy !== null).sort((a, b) => b.revision - a.revision);
+  if (newest === undefined || newest.revision <= revision) return [];
+  const subject = store === 'running' ? 'the store has' : 'the recovered store would have';
+  const steps = [
+    ...(store === 'running' ? [cliCommandForCluster(dir, 'stop')] : []),
+    ...listRestoreSteps(newest.file, config, dir, { replace: true }),
+  ];
+  return [
+    `warning: a stop has saved revision ${newest.revision} from the memory of a node, but ${subject} only revision ${revision}.`,
+    'To continue with the saved keys instead, run:',
+    ...steps.map((step) => `  ${step}`),
+  ];
+}
+
+/** Reads only as far as the first chunk, which has the revision. Null if the file is unreadable, since that must not fail a start. */
+async function readRevision(file: string): Promise<SavedRevision | null> {
+  const summary = new SnapshotSummarizer();
+  let hasChunk = false;
+  const parser = new SnapshotParser(null, (chunk) => {
+    summary.add(chunk);
+    hasChunk = true;
+  });
+  try {
+    for await (const bytes of createReadStream(file)) {
+      parser.push(bytes);
+      if (hasChunk) break;
+    }
+    return { file, revision: summary.finish().revision };
+  } catch {
+    return null;
+  }
+}
