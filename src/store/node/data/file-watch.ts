@@ -19,6 +19,9 @@ interface FileState {
   readonly sample: { readonly position: number; readonly bytes: Buffer } | null;
 }
 
+/** No header or record ends in this many zeros (storage/bytes.ts), so they are the room ahead of an older log's end. */
+const isUnwritten = (sample: Buffer): boolean => sample.every((byte) => byte === 0);
+
 export class FileWatch {
   readonly #files: FileReader;
   readonly #needed: () => readonly NeededFile[];
@@ -65,6 +68,7 @@ export class FileWatch {
     const read = (position: number): Promise<Buffer> => this.#files.readAt(path, position, SAMPLE_BYTES);
     const position = endBytes - SAMPLE_BYTES;
     const bytes = await read(position);
+    if (isUnwritten(bytes)) return false;
     const old = before?.sample ?? null;
     if (old !== null && !old.bytes.equals(old.position === position ? bytes : await read(old.position))) return false;
     // The size would include the zeros ahead of the log's end, which a full disk cuts off.

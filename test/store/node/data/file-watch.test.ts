@@ -39,10 +39,10 @@ async function open() {
     rmSync(root, { recursive: true });
   });
   let last = 0;
-  const append = async (count: number): Promise<void> => {
+  const append = async (count: number, text?: string): Promise<void> => {
     for (const end = last + count; last < end; ) {
       const entries = [
-        { index: asLogIndex(++last), term, time, kind: 'command' as const, data: `${last}`.repeat(200).slice(0, 200) },
+        { index: asLogIndex(++last), term, time, kind: 'command' as const, data: text ?? `${last}`.repeat(200).slice(0, 200) },
       ];
       await new Promise((resolve) =>
         store.append({ hardState: { term, votedFor: null, repairFrom: null }, entries, commit: asLogIndex(0) }, resolve),
@@ -110,6 +110,23 @@ it('notices an older log that is copied over the open one, although writes conti
   writeFileSync(file('wal', -1), old);
   await append(1);
   expect(await watch.check()).toEqual({ cause: 'files-replaced', file: file('wal', -1) });
+});
+
+it('notices an older log that lacks only the writes since the last check', async () => {
+  const { append, file, watch } = await open();
+  await append(1);
+  expect(await watch.check()).toBeNull();
+  const old = readFileSync(file('wal', -1));
+  await append(1);
+  writeFileSync(file('wal', -1), old);
+  expect(await watch.check()).toEqual({ cause: 'files-replaced', file: file('wal', -1) });
+});
+
+it('takes neither an empty segment nor an entry of NUL characters for an older log', async () => {
+  const { append, watch } = await open();
+  expect(await watch.check()).toBeNull();
+  await append(1, '\0'.repeat(200));
+  expect(await watch.check()).toBeNull();
 });
 
 it("takes none of the node's own rotations, snapshots and compactions for a loss", async () => {
