@@ -1,5 +1,17 @@
 /** Commands that stop a local node first save the data that it has only in memory. */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
@@ -100,7 +112,10 @@ async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
 it('saves a paused node whose files were replaced, and a start from the older copy says how to get the keys back', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: true });
   const started = await cli(cluster, 'start --detach');
-  expect(started).toMatchObject({ exit: 0, err: expect.stringMatching(/revision 2 .* but the store has only revision 1/) });
+  expect(started).toMatchObject({
+    exit: 0,
+    err: expect.stringMatching(/revision 2 .* but the store has only revision 1.*any writes made since/s),
+  });
   for (const [, advised = ''] of started.err.matchAll(/^ +raftkv-tui (.*)/gm))
     expect(await cli(cluster, advised)).toMatchObject({ exit: 0, err: expect.not.stringContaining('has only revision') });
   expect((await cli(cluster, 'get key')).out).toBe('newer');
@@ -112,6 +127,20 @@ it('warns before a recovery that would keep less than a stop has saved', async (
   const { err, exit } = await cli(cluster, 'recover');
   expect(err).toMatch(/but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s);
   expect(exit).toBe(2);
+});
+
+it('saves a node that serves from memory while its log is damaged', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  await cli(cluster, 'put key last-copy');
+  await cli(cluster, `put filler ${'x'.repeat(200)}`);
+  const log = join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log');
+  const file = openSync(log, 'r+');
+  writeSync(file, '?', readFileSync(log).indexOf('last-copy'));
+  closeSync(file);
+  await until(async () => (await cli(cluster, 'status')).out.includes('damaged file'));
+  const { err } = await cli(cluster, 'stop');
+  for (const [, advised = ''] of err.matchAll(/^ +raftkv-tui (.*)/gm)) await cli(cluster, advised);
+  expect((await cli(cluster, 'get key')).out).toBe('last-copy');
 });
 
 it('saves a node that loses its log during a start that fails', async () => {

@@ -34,7 +34,7 @@ const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 const EMPTIED = 'No node had any data, so the store is empty.';
-const OLDER_THAN_SAVED = 'The store lacks writes that a stop has saved. Quit to see how to restore them.';
+const OLDER_THAN_SAVED = 'A saved backup has writes that the store lacks. Quit to see how to restore it.';
 const EMPTIED_ADVICE = 'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
 
 export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {

@@ -92,7 +92,7 @@ function describeFormerCluster(
   const clients = '  clients:   must connect again, since the cluster has new ports and tokens';
   if (former.fate === 'deleted') return ['  old data:  deleted', clients];
   const start = formatLine('argv', 'start', [], { cluster, home: former.home });
-  return [`  old data:  kept in ${former.home} until you delete it`, `  open them: ${start}`, clients];
+  return [`  old data:  kept in ${former.home} until you delete it`, `  to open:   ${start}`, clients];
 }
 
 async function restoreForMachines(

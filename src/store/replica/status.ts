@@ -11,6 +11,9 @@ export function whyNotServing(status: MemberStatus): 'halted' | 'diverged' | 're
   return findWithdrawal(status)?.reason ?? (status.repairing ? 'repairing' : null);
 }
 
+/** Whether the background check has found damage in a file that the next start needs. */
+export const hasDamagedFiles = (status: MemberStatus | null): boolean => (status?.fileCheck?.damaged.length ?? 0) > 0;
+
 /** Whether a member has lost entries of its log. One that still waits with an empty disk also reports `repairing`, but may be new. */
 export function hasDamagedLog({ repairing, waitsFor }: Pick<MemberStatus, 'repairing' | 'waitsFor'>): boolean {
   return repairing && waitsFor === undefined;

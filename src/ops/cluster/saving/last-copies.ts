@@ -1,6 +1,6 @@
 /**
- * A node whose files were removed or replaced has its data only in memory. Unless a majority serves, that may be the last copy, so
- * commands save it before they stop the node.
+ * A node whose files were removed, replaced or damaged has its data only in memory. Unless a majority serves from intact files, that
+ * may be the last copy, so commands save it before they stop the node.
  */
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
@@ -10,7 +10,7 @@ import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { tallyVotes } from '../../../store/raft/quorum.ts';
 import { hasLostFiles } from '../../../store/replica/halt.ts';
-import { type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { hasDamagedFiles, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
 import type { LastCopies, SavedCopy } from '../driver.ts';
 import { mayHoldLog } from '../files/data-files.ts';
 import { clusterFilePaths, readUncheckedClusterConfig } from '../files/directory.ts';
@@ -30,6 +30,7 @@ interface RunningMember {
   /** Null if the node is silent. */
   readonly status: MemberStatus | null;
   readonly isPaused: boolean;
+  /** Also true for damaged files, with which a node continues to serve. */
   readonly hasLostFiles: boolean;
 }
 
@@ -87,7 +88,8 @@ async function askMember(client: ClusterClient, dir: string, node: MemberWithPro
   const status = node.state === 'up' ? await askStatus(client, id) : null;
   // A node needs up to a second to notice a deletion, and a script may stop it sooner.
   const lacksLog = !mayHoldLog(clusterFilePaths.data(dir, id));
-  return { id, status, isPaused: node.state === 'paused', hasLostFiles: lacksLog || hasLostFiles(status?.halted ?? null) };
+  const reportsLoss = hasLostFiles(status?.halted ?? null) || hasDamagedFiles(status);
+  return { id, status, isPaused: node.state === 'paused', hasLostFiles: lacksLog || reportsLoss };
 }
 
 function hasServingMajority(members: readonly RunningMember[]): boolean {
@@ -114,7 +116,7 @@ async function saveEach(
       if (isPaused) await resumeNode(dir, id);
       saved.push(await saveNodeAnywhere(client, dir, id));
     } catch (error) {
-      failures.push(`${id} has lost its files, and the data in its memory could not be saved: ${errorMessageOf(error)}`);
+      failures.push(`${id} has lost data on its disk, and its memory could not be saved: ${errorMessageOf(error)}`);
     }
   }
   return { saved, failures, notes: [...saved.map(describeSaved), ...adviseRestore(dir, config, saved)] };
@@ -122,12 +124,12 @@ async function saveEach(
 
 /** Until a node has noticed its loss, it acknowledges writes that the backup would lack. */
 async function awaitHalt(client: ClusterClient, { id, status }: RunningMember): Promise<void> {
-  if (status === null || status.halted !== undefined) return;
+  if (status === null || status.halted !== undefined || hasDamagedFiles(status)) return;
   await poll(async () => (await askStatus(client, id))?.halted !== undefined, { timeoutMs: HALT_TIMEOUT_MS });
 }
 
 function describeSaved({ file, keys, node, revision }: SavedCopy): string {
-  return `${node} has lost its files, so its memory was saved: ${formatCountWithNoun(keys, 'key')} at revision ${revision} in ${file}`;
+  return `${node} has lost data on its disk, so its memory was saved: ${formatCountWithNoun(keys, 'key')} at revision ${revision} in ${file}`;
 }
 
 /** A restore in place is advised only if every node was saved, since the disk of any other may have newer data. */

@@ -27,8 +27,8 @@ export async function warnOfNewerCopy(
     ...listRestoreSteps(newest.file, config, dir, { replace: true }),
   ];
   return [
-    `warning: a stop has saved revision ${newest.revision} from the memory of a node, but ${subject} only revision ${revision}.`,
-    'To continue with the saved keys instead, run:',
+    `warning: revision ${newest.revision} was saved from the memory of a node before it stopped, but ${subject} only revision ${revision}.`,
+    'To continue with the saved keys instead, run this. It sets the present data aside, with any writes made since:',
     ...steps.map((step) => `  ${step}`),
   ];
 }

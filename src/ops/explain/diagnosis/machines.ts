@@ -1,10 +1,12 @@
 /** Finds trouble that is coming to a node which still serves: a filling disk, a filling cgroup, and damaged files. */
+
 import { majority } from '../../../base/majority.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { MIN_INODES } from '../../../store/replica/health.ts';
 import type { DiskSpace } from '../../../store/replica/status.ts';
+import { hasDamagedFiles } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type Finding, runCommand } from '../finding.ts';
@@ -33,8 +35,6 @@ function lacksInodes({ freeInodes, totalInodes }: DiskSpace, { inodes, share }: 
 export function isDiskNearlyFull({ status }: ObservedNode): boolean {
   return status?.space !== undefined && (lacksBytes(status.space, CRITICAL) || lacksInodes(status.space, CRITICAL));
 }
-
-export const hasDamagedFiles = ({ status }: ObservedNode): boolean => (status?.fileCheck?.damaged.length ?? 0) > 0;
 
 export function isGroupNearlyFull({ status }: ObservedNode): boolean {
   return status?.groupMemory !== undefined && status.groupMemory.usedBytes > MAX_GROUP_SHARE * status.groupMemory.limitBytes;
@@ -96,7 +96,7 @@ function findDamagedFiles(cluster: ClusterStatus, node: ReportingNode): Finding 
   if (damaged.length === 0 || status.halted !== undefined) return null;
   const voters = listVoters(cluster);
   const intact = cluster.nodes.filter(
-    (each) => voters.includes(each.id) && isReporting(each) && !hasDamagedFiles(each) && !each.status.repairing,
+    (each) => voters.includes(each.id) && isReporting(each) && !hasDamagedFiles(each.status) && !each.status.repairing,
   );
   const [successor] = intact;
   const handOver = id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
