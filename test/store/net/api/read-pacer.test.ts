@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { realClock } from '../../../../src/base/clock.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { ReadPacer } from '../../../../src/store/net/api/read-pacer.ts';
+import { CountingClock } from '../../../support/counting-clock.ts';
 
 const connection = (bufferedBytes = 0) => ({ bufferedBytes, isOpen: true });
 
@@ -37,7 +38,8 @@ describe('the read pacer', () => {
 
   it('delays only the reads of a full connection, until it has room, closes or has read nothing for long', async () => {
     vi.useFakeTimers();
-    const { run } = new ReadPacer(realClock);
+    const clock = new CountingClock();
+    const { run } = new ReadPacer(clock);
     const [slow, closed, stuck] = [connection(2 ** 21), connection(2 ** 21), connection(2 ** 21)];
     const answer = vi.fn(() => 1);
     const reads = Promise.allSettled([slow, closed, stuck, connection()].map((each) => run(each, answer)));
@@ -49,7 +51,7 @@ describe('the read pacer', () => {
     expect(answer).toHaveBeenCalledTimes(2);
     vi.advanceTimersByTime(LIMITS.requestDeadlineMs);
     expect((await reads).map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled']);
-    expect(vi.getTimerCount()).toBe(0);
+    expect(clock.timers).toBe(0);
   });
 });
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { realClock } from '../../../../src/base/clock.ts';
 import type { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { OutgoingCalls } from '../../../../src/store/net/rpc/outgoing-calls.ts';
+import { CountingClock } from '../../../support/counting-clock.ts';
 
 const WINDOW = LIMITS.inflightPerConnection;
 
@@ -11,10 +11,11 @@ class Connection {
   /** Ids of the calls in the socket's buffers. */
   readonly unread: number[] = [];
   readonly outcomes: Record<string, number> = {};
+  readonly clock = new CountingClock();
   readonly calls = new OutgoingCalls((call) => {
     this.unread.push(JSON.parse(call).id);
     return null;
-  }, realClock);
+  }, this.clock);
 
   ask(count: number, deadlineMs = 5_000): void {
     for (let i = 0; i < count; i += 1) {
@@ -74,7 +75,7 @@ it.each(['deadline', 'close'])('ends sent calls unknown at the %s, and others de
   connection.ask(WINDOW + 2, 50);
   if (end === 'close') connection.calls.close();
   await vi.advanceTimersByTimeAsync(end === 'close' ? 0 : 50);
-  expect([connection.outcomes, vi.getTimerCount()]).toEqual([{ UNKNOWN_OUTCOME: WINDOW, NO_QUORUM: 2 }, 0]);
+  expect([connection.outcomes, connection.clock.timers]).toEqual([{ UNKNOWN_OUTCOME: WINDOW, NO_QUORUM: 2 }, 0]);
   connection.answer(WINDOW);
   expect(connection.unread).toEqual([]);
 });
@@ -82,7 +83,7 @@ it.each(['deadline', 'close'])('ends sent calls unknown at the %s, and others de
 it('ends each call at its own deadline, with one timer for all', async () => {
   const connection = new Connection();
   for (const deadlineMs of [30, 10, 20]) connection.ask(1, deadlineMs);
-  expect(vi.getTimerCount()).toBe(1);
+  expect(connection.clock.timers).toBe(1);
   const ended: number[] = [];
   for (const ms of [9, 1, 9, 1, 9, 1]) {
     await vi.advanceTimersByTimeAsync(ms);

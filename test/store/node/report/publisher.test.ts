@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
-import { realClock } from '../../../../src/base/clock.ts';
 import { NodePublisher } from '../../../../src/store/node/report/publisher.ts';
 import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
+import { CountingClock } from '../../../support/counting-clock.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
 const n1 = asNodeId('n1');
@@ -16,9 +16,11 @@ afterEach(() => {
 
 function watch(first: MemberStatus) {
   let status = first;
-  const publisher = new NodePublisher(n1, () => status, realClock);
+  const clock = new CountingClock();
+  const publisher = new NodePublisher(n1, () => status, clock);
   const events: NodeEvent[] = [];
   return {
+    clock,
     publisher,
     events,
     change: (next: Partial<MemberStatus>) => {
@@ -130,7 +132,7 @@ describe('the publisher', () => {
   });
 
   it('sends no topic that was not asked for, and nothing after the end of a subscription', () => {
-    const { publisher, events } = watch(fakeStatus(n1));
+    const { clock, publisher, events } = watch(fakeStatus(n1));
     const end = publisher.subscribe(['fault'], (event) => events.push(event));
     publisher.raft({ type: 'election', term: asTerm(2), preVote: true, reason: 'silence' });
     publisher.fault('1 link rules in force');
@@ -138,7 +140,7 @@ describe('the publisher', () => {
     publisher.fault('0 link rules in force');
     vi.advanceTimersByTime(2_000);
     expect(events.map((event) => event.topic)).toEqual(['fault']);
-    expect(vi.getTimerCount()).toBe(0);
+    expect(clock.timers).toBe(0);
   });
 
   it('counts its events without gaps', () => {
