@@ -15,13 +15,15 @@ import {
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
+import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { saveLastCopies } from '../../src/ops/cluster/saving/last-copies.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
-import { testCluster, until } from './in-home.ts';
+import { ids, testCluster, until } from './in-home.ts';
 import { runCommand } from './run-command.ts';
 
 type Folders = { readonly home: string; readonly dir: string };
@@ -52,6 +54,22 @@ async function nodeWithoutLog() {
   return cluster;
 }
 
+/** Types the lines that a command has printed. */
+async function follow(cluster: Folders, text: string) {
+  const lines = [...text.matchAll(/^ +raftkv-tui (.*)/gm)].map(([, line = '']) => line);
+  for (const line of lines) {
+    const result = await cli(cluster, line.startsWith('recover') ? `${line} --yes` : line);
+    expect(result, line).toMatchObject({ exit: 0, err: expect.not.stringContaining('has only revision') });
+  }
+  return lines.map((line) => line.split(' ')[0]);
+}
+
+/** Looks as a stop would, and then gives the stop up. */
+async function saveAndGiveUp({ dir }: Folders, nodes: readonly string[] | null = null) {
+  const { finish, ...copies } = await saveLastCopies(dir, { nodes });
+  return { ...copies, advice: await finish() };
+}
+
 it.each([
   ['stop', 0],
   ['fault restart n1', 1],
@@ -59,11 +77,15 @@ it.each([
   const cluster = await nodeWithoutLog();
   const stopped = await cli(cluster, line);
   expect(stopped.exit).toBe(exit);
-  expect(listBackups(cluster).map((file) => statSync(file).mode & 0o777)).toEqual([0o600]);
-  for (const [, advised = ''] of stopped.err.matchAll(/^ +raftkv-tui ((?:restore|start) .*)/gm))
-    expect(await cli(cluster, advised)).toMatchObject({ exit: 0 });
+  const [file = 'no file', ...others] = listBackups(cluster);
+  expect([statSync(file).mode & 0o777, others]).toEqual([0o600, []]);
+  expect(await follow(cluster, stopped.err)).toEqual(['recover', 'start']);
   expect((await cli(cluster, 'get key')).out).toContain('last-copy');
-  expect(listBackups(cluster).filter((path) => existsSync(join(path, 'default', 'n1', 'data')))).toHaveLength(1);
+
+  await cli(cluster, 'stop');
+  expect((await cli(cluster, 'rm')).err).toContain('but not the copies in');
+  expect(JSON.parse((await cli(cluster, 'rm --yes --json')).out).kept).toEqual([file]);
+  expect(existsSync(file)).toBe(true);
 });
 
 it('saves it after its console was killed, and start then warns of deleted data folders', async () => {
@@ -78,15 +100,28 @@ it('saves it after its console was killed, and start then warns of deleted data 
   });
 });
 
-it('saves a paused node, and names the file again when a start or a recovery fails', async () => {
+it('saves a paused node, and both doctor and a failed start lead to a recovery from that memory', async () => {
   const cluster = await nodeWithoutLog();
   await cli(cluster, 'fault pause n1');
   await cli(cluster, 'stop');
   const [file = 'no file'] = listBackups(cluster);
+  expect((await cli(cluster, 'doctor')).out).toMatch(/-> raftkv-tui recover.*\n.*-> raftkv-tui start/);
+
   const { err } = await cli(cluster, 'start --detach');
-  expect(err).toContain(file);
-  expect(err).toContain('`raftkv-tui recover --cluster default');
-  expect((await cli(cluster, 'recover')).err).toContain(file);
+  expect(await cli(cluster, 'recover')).toMatchObject({ exit: 2, err: expect.stringContaining(`Z in ${file}`) });
+  expect(await follow(cluster, err)).toEqual(['recover', 'start']);
+  expect((await cli(cluster, 'get key')).out).toBe('last-copy');
+});
+
+it('names a saved file only as a backup once the cluster has served again', async () => {
+  const cluster = await stopWithOlderCopy({ isPaused: false });
+  await cli(cluster, 'start --detach');
+  await cli(cluster, 'stop');
+  rmSync(clusterFilePaths.data(cluster.dir, 'n1'), { recursive: true });
+  expect(await cli(cluster, 'recover --yes')).toMatchObject({
+    exit: 1,
+    err: expect.stringContaining(`may be out of date: ${listBackups(cluster)[0]}`),
+  });
 });
 
 /** Stops the only node after its data folder was replaced by a copy that lacks the second write. */
@@ -116,31 +151,87 @@ it('saves a paused node whose files were replaced, and a start from the older co
     exit: 0,
     err: expect.stringMatching(/revision 2 .* but the store has only revision 1.*any writes made since/s),
   });
-  for (const [, advised = ''] of started.err.matchAll(/^ +raftkv-tui (.*)/gm))
-    expect(await cli(cluster, advised)).toMatchObject({ exit: 0, err: expect.not.stringContaining('has only revision') });
+  await follow(cluster, started.err);
   expect((await cli(cluster, 'get key')).out).toBe('newer');
 });
 
-it('warns before a recovery that would keep less than a stop has saved', async () => {
+it('warns before a recovery that would keep less than a backup for which release 0.11.0 has left no list', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: false });
+  rmSync(clusterFilePaths.savedMemory(cluster.dir));
   for (const name of ['meta-a', 'meta-b']) rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), name));
   const { err, exit } = await cli(cluster, 'recover');
   expect(err).toMatch(/but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s);
   expect(exit).toBe(2);
 });
 
-it('saves a node that serves from memory while its log is damaged', async () => {
+it('leaves a node that serves from memory as it was if the stop is given up, and otherwise loses none of its keys', async () => {
   const cluster = await testCluster({ nodes: 1 });
   await cli(cluster, 'put key last-copy');
   await cli(cluster, `put filler ${'x'.repeat(200)}`);
+  await cli(cluster, 'fault lose-reply client:deaf --share 1');
   const log = join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log');
+  // The watch of the files would halt the node for a change in the end of the log that it has last sampled.
+  await awaitNextFileCheck(cluster);
   const file = openSync(log, 'r+');
   writeSync(file, '?', readFileSync(log).indexOf('last-copy'));
   closeSync(file);
   await until(async () => (await cli(cluster, 'status')).out.includes('damaged file'));
-  const { err } = await cli(cluster, 'stop');
-  for (const [, advised = ''] of err.matchAll(/^ +raftkv-tui (.*)/gm)) await cli(cluster, advised);
-  expect((await cli(cluster, 'get key')).out).toBe('last-copy');
+
+  const { finish } = await saveLastCopies(cluster.dir, { nodes: null });
+  expect((await cli(cluster, 'put during 1 --deadline 500ms')).exit).not.toBe(0);
+  await finish();
+  expect(existsSync(clusterFilePaths.savedMemory(cluster.dir))).toBe(false);
+  const [hearing, deaf] = [await cluster.client(), await cluster.client({ name: 'deaf' })];
+  await hearing.put('later', 'acknowledged');
+  await expect(deaf.put('unheard', '1', { deadlineMs: 500 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+
+  await follow(cluster, (await cli(cluster, 'stop')).err);
+  expect([(await cli(cluster, 'get key')).out, (await cli(cluster, 'get later')).out]).toEqual(['last-copy', 'acknowledged']);
+});
+
+/** The watch looks at least once a second, so by the end of a later check it has sampled the present end of the log. */
+async function awaitNextFileCheck(cluster: TestCluster) {
+  const client = await cluster.client();
+  const since = Date.now();
+  await until(async () => ((await client.status('n1')).fileCheck?.checkedAt ?? 0) > since + 1_500);
+}
+
+it('pauses a node again if the stop is given up', async () => {
+  const cluster = await nodeWithoutLog();
+  await cli(cluster, 'fault pause n1');
+  expect((await saveAndGiveUp(cluster)).saved).toHaveLength(1);
+  expect((await findNodeProcess(cluster.dir, 'n1')).state).toBe('paused');
+});
+
+it('waits for a halted node that is busy, and says so if a node never answers', async () => {
+  const cluster = await testCluster({ nodes: 1 });
+  const log = join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log');
+  const older = readFileSync(log);
+  await cli(cluster, 'put key last-copy');
+  writeFileSync(log, older);
+  await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
+
+  await cli(cluster, 'fault stall n1 3s');
+  expect(await saveAndGiveUp(cluster)).toMatchObject({ saved: [{ keys: 1 }], failures: [] });
+
+  await cli(cluster, 'fault stall n1 20s');
+  expect(await cli(cluster, 'stop')).toMatchObject({
+    exit: 0,
+    err: expect.stringContaining('warning: n1 has not answered for 10 s'),
+  });
+});
+
+it('warns of entries that no saved node has applied', async () => {
+  const cluster = await testCluster({ nodes: 3 });
+  const leader = await cluster.leader();
+  const client = await cluster.client();
+  const { lastIndex } = await client.status(leader);
+  await cli(cluster, `fault disk ${ids(3).filter((id) => id !== leader)} --hang`);
+  void client.put('pending', '1').catch(() => {});
+  await until(async () => (await client.status(leader)).lastIndex > lastIndex);
+  for (const id of ids(3)) deleteLog(cluster, id);
+  await until(async () => (await client.status(leader)).halted !== undefined);
+  expect((await cli(cluster, 'stop')).err).toContain(`that ${leader} had not applied`);
 });
 
 it('saves a node that loses its log during a start that fails', async () => {
@@ -173,21 +264,21 @@ it('saves nothing while a majority serves, and never advises a restore over an i
   const leader = await cluster.leader();
   const [first = '', second = ''] = cluster.ids.filter((id) => id !== leader);
   deleteLog(cluster, first);
-  expect((await saveLastCopies(cluster.dir, null)).saved).toEqual([]);
+  expect((await saveAndGiveUp(cluster)).saved).toEqual([]);
   deleteLog(cluster, second);
-  expect((await saveLastCopies(cluster.dir, [leader])).saved).toEqual([]);
-  const { notes, saved } = await saveLastCopies(cluster.dir, null);
+  expect((await saveAndGiveUp(cluster, [leader])).saved).toEqual([]);
+  const { advice, saved } = await saveAndGiveUp(cluster);
   expect(saved.map(({ node }) => node)).toEqual([first, second]);
-  expect(notes.join('\n')).toMatch(/restore \S+ 3 .*--cluster default-2/);
-  expect(notes.join('\n')).not.toMatch(/--yes|--replace/);
+  expect(advice.join('\n')).toMatch(/restore \S+ 3 .*--cluster default-2/);
+  expect(advice.join('\n')).not.toMatch(/--yes|--replace/);
 });
 
 it('overwrites no file, and tries a second place before it gives up', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
   deleteLog(cluster, 'n1');
   const taken = occupyFirstPlace(cluster, cluster.dir);
-  const [{ file = '' } = {}] = (await saveLastCopies(cluster.dir, null)).saved;
+  const [{ file = '' } = {}] = (await saveAndGiveUp(cluster)).saved;
   expect(dirname(file)).toBe(cluster.dir);
-  expect((await saveLastCopies(cluster.dir, null)).failures).toEqual([expect.stringMatching(/EEXIST.*EEXIST/)]);
+  expect((await saveAndGiveUp(cluster)).failures).toEqual([expect.stringMatching(/EEXIST.*EEXIST/)]);
   expect([readFileSync(taken, 'utf8'), existsSync(file)]).toEqual(['mine', true]);
 });

@@ -8,7 +8,7 @@ import { THEME_NAMES } from '../../ops/commands/command.ts';
 import type { ConsoleFlags } from '../../ops/commands/programs/define.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { readUserSettings, shellHistoryPath } from '../../ops/terminal/settings-file.ts';
-import { mayStopAfter } from '../../ops/terminal/unsaved-nodes.ts';
+import { stopAfterSaving } from '../../ops/terminal/unsaved-nodes.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
 import { streamEvents } from './event-stream.ts';
@@ -105,7 +105,7 @@ export async function showClusterUntilExit(
   } finally {
     await traffic?.stop();
     // After a signal, no user may be there to answer.
-    await saveOwnNodes(invocation, driver, hasScreen && exitCode === 0).finally(() => driver.close());
+    await closeDriver(invocation, driver, hasScreen && exitCode === 0);
   }
 }
 
@@ -116,11 +116,17 @@ async function showOnScreen(invocation: ConsoleInvocation, driver: ClusterDriver
 }
 
 /** The nodes keep running if one of them cannot be saved, and the user does not want to lose its data. */
-async function saveOwnNodes({ io, globals }: ConsoleInvocation, driver: ClusterDriver, hasQuit: boolean): Promise<void> {
-  if (driver.ownsNodes?.() !== true || driver.saveLastCopies === undefined || driver.detach === undefined) return;
-  if (await mayStopAfter(await driver.saveLastCopies(null), io, hasQuit && !globals.yes)) return;
-  driver.detach();
-  io.err.write('The nodes keep running.\n');
+async function closeDriver({ io, globals }: ConsoleInvocation, driver: ClusterDriver, hasQuit: boolean): Promise<void> {
+  if (driver.ownsNodes?.() !== true || driver.saveLastCopies === undefined || driver.detach === undefined) return driver.close();
+
+  try {
+    const copies = await driver.saveLastCopies(null);
+    if (await stopAfterSaving(copies, { io, mayAsk: hasQuit && !globals.yes, stop: () => driver.close() })) return;
+    driver.detach();
+    io.err.write('The nodes keep running.\n');
+  } finally {
+    await driver.close();
+  }
 }
 
 type ModeOptions = Pick<

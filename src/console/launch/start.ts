@@ -18,7 +18,7 @@ import {
   type StartedCluster,
   startCluster,
 } from '../../ops/cluster/launch/lifecycle.ts';
-import { listSavedFiles, remindOfSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
+import { listSavedFiles } from '../../ops/cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { nodeSettings } from '../../ops/commands/node-flags.ts';
 import { clusterStatusJson } from '../../ops/commands/status-report.ts';
@@ -70,7 +70,7 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   warnOfExposedTokens(started.dir, io.err);
   const warning = warnOfStartSettings(invocation, wanted, started);
   if (started.warning !== undefined) io.err.write(`${escapeForTerminal(started.warning)}\n`);
-  if (started.wasEmptied) warnOfEmptyStore(invocation, started);
+  if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
   for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
@@ -97,11 +97,6 @@ async function warnIfOlderThanSaved(
   const lines = await warnOfNewerCopy(dir, file, 'running', revision);
   for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
   return lines.length > 0;
-}
-
-function warnOfEmptyStore({ io }: CliCommandInvocation<'start'>, { dir, file }: StartedCluster): void {
-  const lines = [`warning: ${EMPTIED} ${EMPTIED_ADVICE}`, ...remindOfSavedFiles(dir, file.createdAt)];
-  for (const line of lines) io.err.write(`${escapeForTerminal(line)}\n`);
 }
 
 async function prepareConsole(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<ClusterDriver> {

@@ -5,6 +5,7 @@ import { asWallClockTime } from '../../base/brand.ts';
 import { ClusterError } from '../../base/cluster-error.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { smallestKeyAfter } from '../../store/kv/key-order.ts';
+import type { KvMachine } from '../../store/kv/machine.ts';
 import { rangeQueryOf } from '../../store/kv/range.ts';
 import { BackupEncoder } from '../../store/storage/snapshots/backup-format.ts';
 import { readCondition, replayLog } from '../cluster/recovery/folder-facts.ts';
@@ -24,7 +25,10 @@ export async function* encodeDataFolder(path: string, warn: (text: string) => vo
     );
   let time: number = found.snapshot?.snapshot.time ?? 0;
   for (const entry of found.entries) time = entry.time;
-  const machine = replayLog(found);
+  yield* encodeMachine(replayLog(found), time);
+}
+
+export function* encodeMachine(machine: KvMachine, time: number): Generator<Buffer> {
   const encoder = new BackupEncoder(machine.revision, asWallClockTime(time));
   yield encoder.begin(undefined, true);
   for (let start: string | null = ''; start !== null; ) {

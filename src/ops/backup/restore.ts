@@ -18,6 +18,7 @@ import {
   type RestoreClusterOptions,
 } from '../cluster/recovery/restore-cluster.ts';
 import { writeInitialNodeData } from '../cluster/recovery/seed-data.ts';
+import { describeKeptPaths, listKeptPaths } from '../cluster/saving/saved-files.ts';
 import { parseIntegerInRange } from '../commands/flag.ts';
 import { nodeSettings } from '../commands/node-flags.ts';
 import { describeMachineFolders } from '../manage/init.ts';
@@ -71,6 +72,7 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
     `  nodes:     ${count}`,
     ...describeFormerCluster(former, file.name, ifExists),
     `  start:     ${formatLine('argv', 'start', [], invocation.globals.clusterFlags)}`,
+    ...(former?.fate === 'deleted' ? describeKeptPaths(listKeptPaths(dir)) : []),
   ];
   const cluster = { cluster: file.name, dir, clusterId: file.clusterId, nodes: file.nodes };
   const kept = former?.fate === 'kept' && { keptIn: former.home };

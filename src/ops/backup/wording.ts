@@ -6,7 +6,8 @@ import type { BackupDescription } from '../../store/storage/snapshots/backup-for
 import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
 import { type DiskFacts, idsOf, losesNothing, type PassedOverDisk, type RecoveryPlan } from '../cluster/recovery/plan.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
-import { type FolderPlan, listUnreadable } from '../cluster/recovery/survivors.ts';
+import { type FolderPlan, listUnreadable, type MemoryPlan } from '../cluster/recovery/survivors.ts';
+import type { SavedMemory } from '../cluster/saving/saved-memory.ts';
 
 export function describeDisk({
   id,
@@ -28,12 +29,14 @@ const WHY_PASSED_OVER: Readonly<Record<PassedOverDisk['reason'], string>> = {
   superseded: 'its last entries were never committed, or are from an older term',
 };
 
-type AnyPlan = RecoveryPlan & Partial<Pick<FolderPlan, 'isJoined' | 'leftBehind' | 'nodes'>>;
+type AnyPlan = RecoveryPlan & Partial<Pick<MemoryPlan, 'isJoined' | 'leftBehind' | 'memory' | 'nodes'>>;
 
 /** Says which disk a recovery continues from, and what is lost. */
 export function describeChoice(plan: AnyPlan): readonly string[] {
   const { best, isJoined, longer } = plan;
   if (best === null) return [];
+  if (plan.memory !== undefined) return describeMemory(plan.memory.copy);
+
   const { disk, id, last, lastTime } = best;
   const written = lastTime === null ? '' : `, written at ${new Date(lastTime).toISOString()}`;
   const rank = longer.length === 0 ? 'has the most data' : 'has the best log';
@@ -49,6 +52,18 @@ export function describeChoice(plan: AnyPlan): readonly string[] {
     describeLoss(plan, best),
   ];
 }
+
+function describeMemory({ applied, file, keys, node, savedAt }: SavedMemory): readonly string[] {
+  return [
+    `The memory of ${node} has more than any disk: ${formatCountWithNoun(keys, 'key')}, up to entry ${applied.index} of term ${applied.term}.`,
+    `It was saved at ${new Date(savedAt).toISOString()} in ${file}`,
+    'If there were later entries, they are lost.',
+    DROPPED_BY_BACKUP,
+  ];
+}
+
+export const DROPPED_BY_BACKUP =
+  "The keys keep their values, versions and leases. Leases without keys are dropped, and so are the ids of leases on etcd's API.";
 
 /** A joined log never counts as complete, since the end of each damaged log may be gone. */
 function describeLoss(plan: AnyPlan, { configuration }: DiskFacts): string {

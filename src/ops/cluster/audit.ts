@@ -17,6 +17,7 @@ import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
 import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
+import { readCurrentMemory } from './launch/failed-start.ts';
 import { findMissingConfig } from './launch/lost-files.ts';
 
 /** On a busy machine, the first connection with the admin token may not open in time. */
@@ -58,6 +59,8 @@ export async function auditCluster(
     if (missing !== null) checks.set(id, { ...check, problems: [missing] });
   }
   const found = { checks, credentials, errors, names: await resolving, blockedEtcdPorts: (await dialling).flat() };
+  if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0)
+    return { ...found, hasSavedMemory: true };
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
   const statuses = answering.flatMap(({ status }) => status ?? []);

@@ -132,6 +132,8 @@ export interface ClusterAudit {
   readonly names?: readonly ResolvedName[] | undefined;
   /** The nodes at the given URLs that have halted because their cluster was replaced. They need not be members. */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
+  /** Whether the cluster is stopped, and the stop has left the memory of its nodes for `recover`. */
+  readonly hasSavedMemory?: boolean;
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
   /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
@@ -379,10 +381,12 @@ export interface SavedCopy {
 /** The outcome of saving the nodes that have their data only in memory. */
 export interface LastCopies {
   readonly saved: readonly SavedCopy[];
-  /** They name the files, and say how to restore one. */
+  /** They name the files. */
   readonly notes: readonly string[];
-  /** One sentence for each node that could not be saved. */
+  /** One sentence for each node that could not be asked or saved. */
   readonly failures: readonly string[];
+  /** Call it once the stop has ended or was given up, since writes wait until then. Resolves with the advice on how to continue. */
+  readonly finish: () => Promise<readonly string[]>;
 }
 
 /** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
@@ -545,7 +549,7 @@ export interface ClusterDriver {
   /** Whether this program launched the nodes, and will stop them when the driver closes. */
   readonly ownsNodes?: () => boolean;
   /** Call it before these nodes, or with null all nodes, are stopped. Present for a local cluster of this store. */
-  readonly saveLastCopies?: ((nodes: readonly NodeId[] | null) => Promise<LastCopies>) | undefined;
+  readonly saveLastCopies?: ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>) | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;
   /** Present if the user controls the cluster's time. */

@@ -128,7 +128,7 @@ export class NativeDriver implements ClusterDriver {
     this.kvAt = callAt && ((node) => offer(client.wrap(() => callAt(this.#urlOf(node)))));
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
-    this.saveLastCopies = local === null ? undefined : (nodes) => saveLastCopies(local.dir, nodes);
+    this.saveLastCopies = local === null ? undefined : (nodes, signal) => saveLastCopies(local.dir, { nodes, signal });
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
     this.actionGroups = groupsOf(this.#handlers);
     this.#local = local;

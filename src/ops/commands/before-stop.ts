@@ -10,20 +10,20 @@ export interface StopOptions extends ActionOptions {
 }
 
 export function askAboutUnsaved({ failures, notes }: LastCopies): ActionConsequence {
-  const advice = 'To save a node elsewhere, answer n, and use backup FILE --from NODE.';
+  const advice = 'Answer n to leave the nodes running. You can then try again, or save one with backup FILE --from NODE.';
   return { level: 1, text: 'Stopping may discard the last copy of the keys', details: [...failures, advice, ...notes] };
 }
 
 export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] => failures.map((failure) => `warning: ${failure}`);
 
 /** `kill` and `power-loss` stand for a crash, which saves nothing. */
-function saveFor(driver: ClusterDriver, action: ClusterAction): Promise<LastCopies> | undefined {
-  if (action.type === 'stop') return driver.saveLastCopies?.(null);
-  return action.type === 'restart' || action.type === 'rot' ? driver.saveLastCopies?.(action.nodes) : undefined;
+function saveFor(driver: ClusterDriver, action: ClusterAction, signal?: AbortSignal): Promise<LastCopies> | undefined {
+  if (action.type === 'stop') return driver.saveLastCopies?.(null, signal);
+  return action.type === 'restart' || action.type === 'rot' ? driver.saveLastCopies?.(action.nodes, signal) : undefined;
 }
 
 export function saveAndAct(driver: ClusterDriver, action: ClusterAction, options?: StopOptions): Promise<ClusterActionResult> {
-  const saving = saveFor(driver, action);
+  const saving = saveFor(driver, action, options?.signal);
   return saving === undefined ? driver.act(action, options) : saving.then((copies) => actAfter(copies, driver, action, options));
 }
 
@@ -33,15 +33,24 @@ async function actAfter(
   action: ClusterAction,
   options?: StopOptions,
 ): Promise<ClusterActionResult> {
-  if (copies.failures.length > 0 && (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false)
-    throw new ClusterError('No node was stopped.');
-  const notes = [...warnOfUnsaved(copies), ...copies.notes];
   try {
     throwIfInterrupted(options?.signal);
-    const done = await driver.act(action, options);
-    return { ...done, notes: [...(done.notes ?? []), ...notes] };
+    if (copies.failures.length > 0 && (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false)
+      throw new ClusterError('No node was stopped.');
+  } catch (error) {
+    await copies.finish();
+    throw error;
+  }
+
+  const finish = async (): Promise<readonly string[]> => [...warnOfUnsaved(copies), ...copies.notes, ...(await copies.finish())];
+  let done: ClusterActionResult;
+  try {
+    throwIfInterrupted(options?.signal);
+    done = await driver.act(action, options);
   } catch (error) {
     // A node without its files may well fail to start, and then the backup matters most.
+    const notes = await finish();
     throw notes.length === 0 ? error : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
   }
+  return { ...done, notes: [...(done.notes ?? []), ...(await finish())] };
 }

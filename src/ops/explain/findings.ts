@@ -77,7 +77,7 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
   ];
   const examined = addStartProblems(status, audit, observed).map((finding) => addAddresses(status, audit, finding));
   const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, context)));
-  const outage = findOutage(status, causes);
+  const outage = findOutage(status, causes, audit);
   return outage === null ? causes : rankFindings([outage, ...causes]);
 }
 

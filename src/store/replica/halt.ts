@@ -32,7 +32,7 @@ export function describeHalt(id: string, { cause, recovery, file, peer, address,
     case 'files-replaced':
       return (
         `${id} does not serve: ${file} was ${cause === 'files-removed' ? 'removed' : 'replaced'} while it ran. ` +
-        `Its data are still in memory. Save them with ${backup} before you restart it.`
+        `Its data are still in memory. Save them with ${backup} before you restart it. raftkv-tui doctor shows how to continue.`
       );
     case 'older-disk':
       return (

@@ -14,6 +14,14 @@ export function whyNotServing(status: MemberStatus): 'halted' | 'diverged' | 're
 /** Whether the background check has found damage in a file that the next start needs. */
 export const hasDamagedFiles = (status: MemberStatus | null): boolean => (status?.fileCheck?.damaged.length ?? 0) > 0;
 
+/** Whether that damage may keep the node from starting with its whole log. A start repairs one copy of the vote from the other. */
+export function hasHarmfulDamage(status: MemberStatus | null): boolean {
+  const [first, ...others] = status?.fileCheck?.damaged ?? [];
+  return first !== undefined && (others.length > 0 || !VOTE_FILE.test(first.file));
+}
+
+const VOTE_FILE = /[\\/]meta-[ab]$/;
+
 /** Whether a member has lost entries of its log. One that still waits with an empty disk also reports `repairing`, but may be new. */
 export function hasDamagedLog({ repairing, waitsFor }: Pick<MemberStatus, 'repairing' | 'waitsFor'>): boolean {
   return repairing && waitsFor === undefined;

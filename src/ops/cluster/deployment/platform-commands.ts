@@ -1,4 +1,5 @@
 /** The shell lines that advice names. Those of systemd run on the node's machine, and those of Compose beside compose.yaml. */
+import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { CONFIG_DIR, DATA_DIR } from './layout.ts';
 import type { Deployment } from './platform.ts';
 import { podOf } from './pod-names.ts';
@@ -14,7 +15,22 @@ export interface PlatformCommands {
   refill(id: string): string;
   /** Checks everything that the node's next start needs. */
   check(id: string): string;
+  /** Copies the data folder of a running node into `COPIES_FOLDER`. It runs on the operator's machine, and fails if the copy exists. */
+  copyData(id: string, place: OperatorPlace): string;
 }
+
+interface OperatorPlace {
+  /** The node's machine. */
+  readonly host: string;
+  readonly operatorDir: string;
+}
+
+/** The folder that advice gives to `recover --live`. */
+export const COPIES_FOLDER = 'disks';
+
+const makeCopyFolder = (id: string): string => `mkdir -p ${COPIES_FOLDER} && mkdir -m 700 ${COPIES_FOLDER}/${id}`;
+const copyWithTar = (id: string, remoteShell: string): string =>
+  `${makeCopyFolder(id)} && ${remoteShell} tar -c -C ${DATA_DIR} . | tar -x -C ${COPIES_FOLDER}/${id}`;
 
 const MOVE_ASIDE = `-T --backup=numbered ${DATA_DIR} ${DATA_DIR}.old`;
 const checkIn = (folder: string): string => `node --config ${folder}/node.json --check`;
@@ -27,6 +43,7 @@ export const SYSTEMD: PlatformCommands = {
   canStop: (id) => `sudo raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}`,
   refill: () => `sudo systemctl stop raftkv && sudo mv ${MOVE_ASIDE} && sudo systemctl start raftkv`,
   check: () => `sudo -u raftkv raftkv-tui ${checkIn(CONFIG_DIR)}`,
+  copyData: (id, { host }) => copyWithTar(id, `ssh ${quoteForUserShell(host)} sudo`),
 };
 
 const COMPOSE: PlatformCommands = {
@@ -37,6 +54,8 @@ const COMPOSE: PlatformCommands = {
   refill: (id) =>
     `docker compose stop ${id} && docker compose run --rm --entrypoint mv ${id} ${MOVE_ASIDE} && ${COMPOSE.start([id])}`,
   check: (id) => `docker compose run --rm ${id} ${checkIn(CONFIG_DIR)}`,
+  copyData: (id, { operatorDir }) =>
+    copyWithTar(id, `docker compose --project-directory ${quoteForUserShell(operatorDir)} exec -T ${id}`),
 };
 
 export function platformCommands(deployment: Deployment): PlatformCommands {
@@ -50,5 +69,6 @@ export function platformCommands(deployment: Deployment): PlatformCommands {
     canStop: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}/${podOf(id)}`,
     refill: (id) => `${kubectl} delete pvc data-${podOf(id)} --wait=false && ${restart(id)}`,
     check: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${checkIn(`${CONFIG_DIR}/${podOf(id)}`)}`,
+    copyData: (id) => copyWithTar(id, `${kubectl} exec ${podOf(id)} --`),
   };
 }

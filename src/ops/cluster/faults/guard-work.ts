@@ -17,9 +17,13 @@ export async function cleanUpClusterAfterConsole(dir: string, owner: string, sto
 }
 
 async function saveAndStop(dir: string): Promise<void> {
-  const { notes, failures } = await saveLastCopies(dir, null);
+  const { notes, failures, finish } = await saveLastCopies(dir, { nodes: null });
   for (const line of [...notes, ...failures]) process.stderr.write(`${line}\n`);
-  await stopAllNodes(dir);
+  try {
+    await stopAllNodes(dir);
+  } finally {
+    for (const line of await finish()) process.stderr.write(`${line}\n`);
+  }
 }
 
 /** True while the fault is in the fault ledger; false also if the cluster does not exist. */

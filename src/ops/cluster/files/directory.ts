@@ -39,6 +39,7 @@ export const clusterFilePaths = {
   faults: (dir: string) => join(dir, 'faults.json'),
   endedFaults: (dir: string) => join(dir, 'ended-faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
+  savedMemory: (dir: string) => join(dir, 'saved-memory.json'),
   /** The guard of an attached console keeps this file open, which must not keep `rm` from removing the cluster. */
   guardLog: (dir: string) => (CAN_MOVE_OPEN_FOLDERS ? join(dir, 'guard.log') : join(tmpdir(), 'raftkv-guard.log')),
   proxy: (dir: string) => join(dir, 'proxy.json'),

@@ -81,3 +81,7 @@ export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProc
 export function findMemberProcesses(dir: string, config: ClusterConfig): Promise<readonly MemberWithProcess[]> {
   return Promise.all(config.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })));
 }
+
+export async function isClusterDown(dir: string, config: ClusterConfig): Promise<boolean> {
+  return (await findMemberProcesses(dir, config)).every(({ state }) => state === 'down');
+}

@@ -1,7 +1,7 @@
 /** Creates, starts, stops, lists and removes local clusters. */
 
 import { randomBytes } from 'node:crypto';
-import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
+import { ClusterError } from '../../../base/cluster-error.ts';
 import { defined } from '../../../base/defined.ts';
 import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -30,8 +30,8 @@ import {
 import { clusterDirPath, defaultClustersHome } from '../files/home.ts';
 import { removeNodeProcessRecord, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
-import { remindOfSavedFiles } from '../saving/saved-files.ts';
 import { STORE_ENGINE } from './engine.ts';
+import { endFailedStart, NOTHING_SAVED, readCurrentMemory, saveAndStop } from './failed-start.ts';
 import { withNodeDataLocked } from './idle-data.ts';
 import {
   type ClusterLaunchResult,
@@ -113,7 +113,12 @@ export async function startCluster(
 ): Promise<StartedCluster> {
   const startedAt = performance.now();
   const { dir, created } = await createOrFind(options);
-  const launched = await withClusterFolderLock(dir, () => launchClusterNodes(dir, options, created, onProgress));
+  const memory = created === null ? await readCurrentMemory(dir) : [];
+  const launched = await withClusterFolderLock(dir, () => launchClusterNodes(dir, options, created, onProgress)).catch(
+    async (error: unknown) => {
+      throw await endFailedStart(dir, error, memory, NOTHING_SAVED);
+    },
+  );
   const { file, hold, wasEmptied } = launched;
   try {
     // The cluster's files are synced to disk while the nodes start, instead of before, so that the start takes less time.
@@ -145,19 +150,12 @@ export async function startCluster(
     };
   } catch (error) {
     // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
-    const notes = error instanceof ClusterError && created === null ? await saveAfterFailedStart(dir, launched) : [];
-    await withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
+    const stop = (): Promise<void> => withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
+    const mayHaveLostFiles = error instanceof ClusterError && created === null;
+    const outcome = mayHaveLostFiles ? await saveAndStop(dir, launched.launched, stop) : await stop().then(() => NOTHING_SAVED);
     hold?.guard.release();
-    throw notes.length === 0 ? error : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
+    throw await endFailedStart(dir, error, memory, outcome);
   }
-}
-
-/** A node may have lost its files while it was starting, or before the last stop. */
-async function saveAfterFailedStart(dir: string, { file, launched }: ClusterLaunchResult): Promise<readonly string[]> {
-  const earlier = remindOfSavedFiles(dir, file.createdAt);
-  const { saveLastCopies } = await import('../saving/last-copies.ts');
-  const { failures, notes } = await saveLastCopies(dir, launched);
-  return [...earlier, ...failures, ...notes];
 }
 
 function waitUntilServing(

@@ -10,6 +10,19 @@ export interface UnavailableNode {
   readonly reason: string;
 }
 
+/** A start has failed, and `nodes` have halted, are repairing their logs, or refuse their own data. */
+export class LostDataError extends ClusterError {
+  readonly nodes: readonly string[];
+  /** Advice for the case that `recover` would choose the wrong disk, or is not needed. */
+  readonly otherChoices: readonly string[];
+
+  constructor(message: string, nodes: readonly string[], otherChoices: readonly string[]) {
+    super(message);
+    this.nodes = nodes;
+    this.otherChoices = otherChoices;
+  }
+}
+
 export async function findEndedNodes(dir: string, ids: readonly string[]): Promise<readonly UnavailableNode[]> {
   const found = await Promise.all(
     ids.map(async (node) => {
@@ -20,11 +33,18 @@ export async function findEndedNodes(dir: string, ids: readonly string[]): Promi
   return found.filter((node) => node !== null);
 }
 
-/** Throws a ClusterError that lists all reasons if fewer than a majority of the `count` nodes are available. */
-export function assertMajorityAvailable(cluster: string, count: number, unavailable: readonly UnavailableNode[]): void {
-  if (count - unavailable.length >= majority(count)) return;
+/** Lists all reasons if fewer than a majority of the `count` nodes are available, and otherwise returns null. */
+export function explainMissingMajority(cluster: string, count: number, unavailable: readonly UnavailableNode[]): string | null {
+  if (count - unavailable.length >= majority(count)) return null;
+
   const reasons = unavailable.map(({ node, reason }) => `${node} ${reason}`);
-  if (count === 1) throw new ClusterError(reasons.join('\n'));
+  if (count === 1) return reasons.join('\n');
+
   const needed = `'${cluster}' needs ${majority(count)} of its ${count} nodes to serve.`;
-  throw new ClusterError([needed, ...reasons.map((reason) => `  ${reason}`)].join('\n'));
+  return [needed, ...reasons.map((reason) => `  ${reason}`)].join('\n');
+}
+
+export function assertMajorityAvailable(cluster: string, count: number, unavailable: readonly UnavailableNode[]): void {
+  const message = explainMissingMajority(cluster, count, unavailable);
+  if (message !== null) throw new ClusterError(message);
 }

@@ -5,13 +5,15 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
+import { isVerdict } from '../../../store/replica/halt.ts';
 import { hasDamagedLog, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import { offersDataLoss } from '../../../store/storage/storage-error.ts';
 import { readLedger, toActiveFault } from '../faults/ledger.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createLocalClusterClient } from '../local-client.ts';
 import { readNodeStartupProgress } from '../processes/node-log-file.ts';
-import { assertMajorityAvailable, findEndedNodes, type UnavailableNode } from './unavailable-nodes.ts';
+import { explainMissingMajority, findEndedNodes, LostDataError, type UnavailableNode } from './unavailable-nodes.ts';
 
 /** Milliseconds without progress of any node after which the start of a cluster, or the replacement of a node's data, fails. */
 export const NODE_PROGRESS_TIMEOUT_MS = 15_000;
@@ -71,11 +73,17 @@ export async function waitForLeader(dir: string, config: ClusterConfig, options:
         const problems = [...nodes.problems, ...listHaltedNodes(dir, statuses)];
         return { leader: leader.id, term: leader.term, revision: leader.revision, problems, warning: warnOfFewFiles(statuses) };
       }
-      assertMajorityAvailable(config.name, config.nodes.length, nodes.problems);
+      const shortage = explainMissingMajority(config.name, config.nodes.length, nodes.problems);
+      if (shortage !== null) throw describeFailure(shortage, statuses, nodes.problems, []);
       deadline.update(progress);
       if (deadline.hasPassed) {
         const reason = await explainMissingLeader(dir, config, statuses, nodes.problems);
-        throw new ClusterError(`${reason}${explainHalts(dir, statuses, options.launched)}`);
+        throw describeFailure(
+          reason,
+          statuses,
+          nodes.problems,
+          adviseComparison(dir, config.nodes.length, statuses, options.launched),
+        );
       }
       const candidate = options.startsElection ? findBestElectionCandidate(statuses, config.nodes.length) : null;
       if (candidate !== null && performance.now() >= campaignedAt + CAMPAIGN_INTERVAL_MS) {
@@ -230,11 +238,39 @@ async function explainMissingLeader(
   return `No leader of '${name}' serves, and no node has made progress for ${NODE_PROGRESS_TIMEOUT_MS / 1_000} s.${damage}${hint}${reasons}`;
 }
 
-/** A failed start stops the nodes that it has launched, but `doctor` needs them running to compare their disks. */
-export function explainHalts(dir: string, statuses: readonly MemberStatus[], launched: readonly string[]): string {
-  const halts = statuses.flatMap(({ halted }) => halted?.detail ?? []);
-  if (halts.length === 0 && !statuses.some(({ repairing }) => repairing)) return '';
+function describeFailure(
+  reason: string,
+  statuses: readonly MemberStatus[],
+  problems: readonly UnavailableNode[],
+  otherChoices: readonly string[],
+): ClusterError {
+  const refusing = problems.filter((problem) => offersDataLoss(problem.reason)).map(({ node }) => node);
+  const lost = [...refusing, ...statuses.filter(hasLostData).map(({ id }) => id)];
+  if (lost.length === 0) return new ClusterError(reason);
+
+  const halts = statuses.flatMap(({ halted }) => (halted === undefined ? [] : `  ${halted.detail}`));
+  return new LostDataError([reason, ...halts].join('\n'), lost, otherChoices);
+}
+
+const hasLostData = ({ halted, repairing }: MemberStatus): boolean => halted !== undefined || repairing;
+
+/**
+ * Only the operator knows whether disks that a peer refuses are old, or the peer's is from a rehearsal. `doctor` needs the nodes
+ * running to compare them, but a failed start stops those that it has launched.
+ */
+export function adviseComparison(
+  dir: string,
+  nodeCount: number,
+  statuses: readonly MemberStatus[],
+  launched: readonly string[],
+): readonly string[] {
+  const lost = statuses.filter(hasLostData);
+  const hasLostMajority = nodeCount - lost.length < majority(nodeCount);
+  if (lost.length === 0 || (hasLostMajority && !lost.some(({ halted }) => isVerdict(halted?.cause)))) return [];
+
+  const purpose = hasLostMajority
+    ? 'If the halted nodes may have the right data, compare the disks and see the choices instead:'
+    : 'To compare the disks and see the choices, run:';
   const commands = [...(launched.length === 0 ? [] : [`fault restart ${launched.join(',')}`]), 'doctor'];
-  const steps = commands.map((command) => `  ${cliCommandForCluster(dir, command)}`);
-  return [...halts, 'To compare the disks and see the choices, run:', ...steps].map((line) => `\n  ${line}`).join('');
+  return [purpose, ...commands.map((command) => `  ${cliCommandForCluster(dir, command)}`)];
 }

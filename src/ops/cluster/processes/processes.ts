@@ -79,6 +79,8 @@ export async function spawnNodeProcess(dir: string, id: string, options: SpawnNo
   const running = await findNodeProcess(dir, id);
   if (running.state !== 'down') throw new ClusterError(`${id} is already running (pid ${running.pid}).`);
   await forgetOldOperations(dir, id);
+  // The node may acknowledge writes that the saved memory lacks.
+  await removeFile(clusterFilePaths.savedMemory(dir));
   const settings = {
     logFile: clusterFilePaths.log(dir, id),
     // The node's folder is the working directory of its process, which is recognised by it, even after the folder was moved.
@@ -128,10 +130,10 @@ export async function killNode(dir: string, id: string): Promise<number | null> 
 
 /** Asks the node to stop, and kills it if it still runs 3 s later. Returns false if the node was already down. */
 export async function stopNode(dir: string, id: string): Promise<boolean> {
-  // A paused process stops only after it was resumed.
   const pid = await signalNode(dir, id, 'stop');
   if (pid === null) return false;
-  await signalNode(dir, id, 'resume');
+  // A paused process stops only after it was resumed. Any other would read the fault plan again, and so end a hold on its writes.
+  if ((await findNodeProcess(dir, id)).state === 'paused') await signalNode(dir, id, 'resume');
   if (await waitUntilDown(dir, id, STOP_TIMEOUT_MS)) await forgetRuns(dir, id);
   else await killNode(dir, id);
   return true;

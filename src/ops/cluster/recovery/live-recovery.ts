@@ -18,7 +18,7 @@ import {
   planLive,
 } from './live-plan.ts';
 import type { MemberCalls, Survey } from './member-calls.ts';
-import { idsOf, losesNothing, Obstacle, originOf } from './plan.ts';
+import { hasIntactQuorum, idsOf, losesNothing, Obstacle, originOf } from './plan.ts';
 import { UploadWindow } from './upload-window.ts';
 import { waitForMembers } from './wait-for-members.ts';
 
@@ -43,6 +43,10 @@ export interface LiveOptions {
   readonly clusterFlags?: TypedFlags;
   /** Absent for a recovery from the members' logs. */
   readonly restore?: LiveRestore;
+  /** For a recovery: returns the parts of a backup that has more than the members' logs, or null. */
+  readonly findBetterData?: (plan: LivePlan) => Promise<Iterable<Buffer> | null>;
+  /** For a recovery: members that still have their whole logs in memory, but whose next start may fail. */
+  readonly withDamagedFiles?: readonly NodeId[];
   /** Asked before the first change. If it declines, the result is null. */
   readonly confirm: (plan: LivePlan) => Promise<boolean>;
   readonly onProgress: (text: string) => void;
@@ -60,7 +64,13 @@ export interface LiveResult {
 }
 
 /** The member that is to begin the new cluster, or the best one of the cluster that an earlier run has begun. */
-type Start = { readonly founder: RecoveryState } | { readonly begun: RecoveryState };
+type Start = Founding | { readonly begun: RecoveryState };
+
+interface Founding {
+  readonly founder: RecoveryState;
+  /** Whether the founder has received the data, instead of using its own log. */
+  readonly hasUpload: boolean;
+}
 
 /** Resolves once the new cluster serves. Rejects with a ClusterError that says what was changed. */
 export async function recoverLive(options: LiveOptions, survey: Survey): Promise<LiveResult | null> {
@@ -72,7 +82,7 @@ export async function recoverLive(options: LiveOptions, survey: Survey): Promise
   if ('begun' in start) return { ...(await resume(options, plan, start.begun)), plan: null };
   if (!(await confirm(plan))) return null;
   await beforeChanges(() => assertStillEmpty(options, plan));
-  const final = await leaveAndFound(options, plan, start.founder).catch((error: unknown) => {
+  const final = await leaveAndFound(options, plan, start).catch((error: unknown) => {
     const left = 'Members that have left the old cluster keep their data, but do not serve';
     if (error instanceof Obstacle) throw new ClusterError(`${left}. The cluster has changed in the meantime: ${error.message}`);
     throw error instanceof RpcError ? new ClusterError(`${error.message}\n${left} until you repeat the command.`) : error;
@@ -105,14 +115,32 @@ const addressOf = ({ id, members }: RecoveryState): MemberAddress => ({
   url: members.find((member) => member.id === id)?.url ?? '',
 });
 
-function prepareRecovery({ clusterFlags, destroyed }: LiveOptions, plan: LivePlan): Start {
+async function prepareRecovery(options: LiveOptions, plan: LivePlan): Promise<Start> {
+  const { clusterFlags, destroyed, findBetterData, withDamagedFiles = [] } = options;
   const { best } = plan;
-  if (isWorking(plan)) {
-    if (best?.successor !== undefined && best.successor.backupHash === undefined && isFresh(best)) return { begun: best };
+  const intact = plan.intact.filter(({ id }) => !withDamagedFiles.includes(id));
+  if (isWorking(plan) && hasIntactQuorum({ ...plan, intact })) {
+    const isFromRecovery =
+      best?.successor !== undefined && (best.successor.backupHash === undefined || findBetterData !== undefined);
+    if (isFromRecovery && isFresh(best)) return { begun: best };
     throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}), so the cluster needs no recovery.`);
   }
   assertOnlyCluster(plan, destroyed, leftIn(plan));
-  return { founder: chooseSurvivor(plan, clusterFlags) };
+
+  const parts = (await findBetterData?.(plan)) ?? null;
+  if (parts === null) return { founder: chooseSurvivor(plan, clusterFlags), hasUpload: false };
+
+  const founder = chooseReceiver(plan);
+  const upload = beginUpload(options, founder.id);
+  for (const bytes of parts) await upload.send(bytes);
+  await upload.finish();
+  return { founder, hasUpload: true };
+}
+
+function hasSameLogs(before: LivePlan, after: LivePlan): boolean {
+  const describeEnds = ({ members }: LivePlan): string =>
+    members.map(({ id, last }) => `${id} ${last.index} ${last.term}`).join();
+  return describeEnds(before) === describeEnds(after);
 }
 
 /**
@@ -150,7 +178,7 @@ async function prepareRestore(options: LiveOptions, restore: LiveRestore, plan: 
     );
   }
   if (receiver === null) throw refusal;
-  return { founder: receiver };
+  return { founder: receiver, hasUpload: true };
 }
 
 function beginUpload({ attempt, calls, clock }: LiveOptions, receiver: NodeId): UploadWindow {
@@ -197,7 +225,7 @@ async function resume(options: LiveOptions, { members }: LivePlan, begun: Recove
   return { successor, members: members.filter((state) => clusterIdOf(state) === clusterId) };
 }
 
-async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: RecoveryState): Promise<LivePlan> {
+async function leaveAndFound(options: LiveOptions, shown: LivePlan, start: Founding): Promise<LivePlan> {
   const { attempt, calls, clock, clusterFlags, destroyed, onProgress, restore } = options;
   const after = Math.max(...shown.members.map(originOf));
   const states: RecoveryState[] = [];
@@ -213,13 +241,15 @@ async function leaveAndFound(options: LiveOptions, shown: LivePlan, receiver: Re
   const isRestore = restore !== undefined;
   if (isRestore && restore.mode !== 'replace') assertEmpty(plan.members, restore.advice.whileHalted);
   if (!isRestore && losesNothing(shown) && !losesNothing(plan)) throw new Obstacle('writes may be lost. Repeat the command.');
-  const founder = isRestore ? receiver : chooseSurvivor(plan, clusterFlags);
+  if (!isRestore && start.hasUpload && !hasSameLogs(shown, plan))
+    throw new Obstacle('the copies are out of date. Copy them again.');
+  const founder = start.hasUpload ? start.founder : chooseSurvivor(plan, clusterFlags);
   const { joining = [], learners = [], removed = [] } = plan.best?.configuration ?? {};
   options.onStage?.('founding');
   onProgress(`${founder.id} is writing the data of the new cluster`);
   const founding = calls.call(founder.id, 'recovery.found', {
     attempt,
-    last: isRestore ? null : founder.last,
+    last: start.hasUpload ? null : founder.last,
     highest: {
       index: asLogIndex(Math.max(after, ...states.flatMap(({ last, revision }) => [last.index, revision]))),
       term: asTerm(Math.max(...states.map(({ term }) => term))),

@@ -105,12 +105,17 @@ export class MemberCalls {
   }
 
   /** What a leader knows of the other members. Empty if it does not answer. */
-  async peersOf(leader: NodeId): Promise<MemberStatus['peers']> {
+  peersOf(leader: NodeId): Promise<MemberStatus['peers']> {
+    return this.statusOf(leader).then((status) => status?.peers ?? []);
+  }
+
+  /** Null if the member does not answer. */
+  async statusOf(id: NodeId): Promise<MemberStatus | null> {
     const response = await this.#connections
-      .get(leader)
+      .get(id)
       ?.request('node.status', {}, ANSWER_MS)
       .catch(() => undefined);
-    return response === undefined ? [] : parseRpcResult('node.status', response).peers;
+    return response === undefined ? null : parseRpcResult('node.status', response);
   }
 
   [Symbol.dispose](): void {

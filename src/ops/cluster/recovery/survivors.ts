@@ -1,46 +1,131 @@
-/** Reads the folders of stopped nodes for `recover`, and lets plan.ts choose among them. */
+/** Reads the folders of stopped nodes for `recover`, and lets plan.ts choose among them and the memory that a stop has saved. */
 
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
-import { type FolderReading, type ReplayableLog, readFolder, type SurvivingNodeData } from './folder-facts.ts';
+import type { KvMachine } from '../../../store/kv/machine.ts';
+import type { SavedMemory } from '../saving/saved-memory.ts';
+import { type FolderReading, type ReplayableLog, readFolder, replayLog, type SurvivingNodeData } from './folder-facts.ts';
 import { improveByJoins } from './join/joined-plan.ts';
 import { describeUnusedRecords, type UnusedRecords } from './join/unused-records.ts';
+import { type ChosenMemory, chooseMemory, markOlderCopy } from './memory.ts';
 import { markMutualRefusals } from './mutual-refusals.ts';
 import { type DiskFacts, hasIntactQuorum, idsOf, Obstacle, planRecovery, type RecoveryPlan } from './plan.ts';
 import { readStoppedNodeData } from './stopped-node.ts';
 
 const CONFLICT_ADVICE = 'Compare them with raftkv-tui inspect, and move the wrong data folder aside.';
 
-export interface FolderPlan extends RecoveryPlan, UnusedRecords {
+interface Choice extends RecoveryPlan, UnusedRecords {
   readonly best: DiskFacts;
   readonly nodes: readonly SurvivingNodeData[];
-  /** The data of `best`. */
-  readonly source: ReplayableLog;
-  /** Whether `source` has entries from after the damage. */
+  /** Whether the chosen log has entries from after the damage. */
   readonly isJoined: boolean;
 }
 
+export interface DiskPlan extends Choice {
+  /** The data of `best`. */
+  readonly source: ReplayableLog;
+}
+
+export interface MemoryPlan extends Choice {
+  readonly memory: ChosenMemory;
+}
+
+export type FolderPlan = DiskPlan | MemoryPlan;
+
+/** What only a local cluster has. */
+export interface LocalSources {
+  /** They select the cluster in an advised line. */
+  readonly clusterFlags: TypedFlags;
+  /** All backups that stops have saved. */
+  readonly savedFiles: readonly string[];
+  /** Those of them that are known to be current. */
+  readonly memory: readonly SavedMemory[];
+}
+
+/** The state from which the new cluster starts. Call it once, since it changes the plan's snapshot. */
+export const buildState = (plan: FolderPlan): KvMachine => ('memory' in plan ? plan.memory.machine : replayLog(plan.source));
+
 /**
- * `members` are the original members, and only a local cluster has `clusterFlags`. Throws a ClusterError if a node is running, if
- * no disk survived, if two disks conflict, or if a majority survived.
+ * `members` are the original members. Throws a ClusterError if a node is running, if no data survived, if two disks conflict, or if
+ * a majority survived.
  */
+export function planFromFolders(dirs: ReadonlyMap<string, string>, members: readonly string[]): Promise<DiskPlan>;
+export function planFromFolders(
+  dirs: ReadonlyMap<string, string>,
+  members: readonly string[],
+  local?: LocalSources,
+): Promise<FolderPlan>;
 export async function planFromFolders(
   dirs: ReadonlyMap<string, string>,
   members: readonly string[],
-  clusterFlags?: TypedFlags,
+  local?: LocalSources,
 ): Promise<FolderPlan> {
+  const memory = local?.memory ?? [];
+  const readings = await readFolders(dirs, members, memory);
+  const nodes = readings.map(({ remains }) => remains);
+  const { plan, ...ofLogs } = await planUnlessIntact(readings);
+
+  const { chosen, reasons } = await chooseMemory(plan?.best ?? null, memory);
+  if (chosen !== null)
+    return { best: chosen.facts, memory: chosen, intact: [], longer: [], nodes, isJoined: false, leftBehind: 0, reasons };
+
+  const unused = { leftBehind: ofLogs.leftBehind, reasons: [...ofLogs.reasons, ...reasons] };
+  if (plan === null) throw new ClusterError(explainMissingLog(nodes, unused, adviseWithoutData(members.length, local)));
+  return { ...plan, ...unused };
+}
+
+/** Whether `recover` would say that the stopped cluster only needs a start. */
+export async function hasIntactMajority(dirs: ReadonlyMap<string, string>, memory: readonly SavedMemory[]): Promise<boolean> {
+  try {
+    return hasIntactQuorum(planUpToDamage(await readFolders(dirs, [...dirs.keys()], memory)));
+  } catch (error) {
+    if (error instanceof ClusterError) return false;
+    throw error;
+  }
+}
+
+/** `plan` is null if no disk has a usable log. */
+interface LogChoice extends UnusedRecords {
+  readonly plan: DiskPlan | null;
+}
+
+/** Chooses among the disks and their joined logs. Throws an Obstacle if two disks conflict. */
+export async function planFromReadings(readings: readonly FolderReading[]): Promise<LogChoice> {
+  const folders = readings.flatMap(({ folder }) => folder ?? []);
+  const { plan, joinedLog, ...unused } = await improveByJoins(planUpToDamage(readings), folders);
+  const { best } = plan;
+  if (best === null) return { ...unused, plan: null };
+
+  const source = joinedLog ?? (await readStoppedNodeData(folders.find(({ facts }) => facts.id === best.id)?.dir ?? ''));
+  const nodes = readings.map(({ remains }) => remains);
+  return { ...unused, plan: { ...plan, ...unused, best, nodes, source, isJoined: joinedLog !== null } };
+}
+
+async function readFolders(
+  dirs: ReadonlyMap<string, string>,
+  members: readonly string[],
+  memory: readonly SavedMemory[],
+): Promise<readonly FolderReading[]> {
   const readings: FolderReading[] = [];
   // Only one folder is in memory at a time, since each may need as much as a node.
   for (const [id, dir] of dirs) readings.push(await readFolder(id, dir, members));
-  const judged = markMutualRefusals(readings);
-  const nodes = judged.map(({ remains }) => remains);
-  const folders = judged.flatMap(({ folder }) => folder ?? []);
-  const { plan, joinedLog, ...unused } = await improveByJoins(planOrRefuse(folders.map(({ facts }) => facts)), folders);
-  const { best } = plan;
-  if (best === null) throw new ClusterError(explainMissingLog(nodes, unused, adviseWithoutData(members.length, clusterFlags)));
-  const source = joinedLog ?? (await readStoppedNodeData(dirs.get(best.id) ?? ''));
-  return { ...plan, ...unused, best, nodes, source, isJoined: joinedLog !== null };
+  return markMutualRefusals(readings).map((reading) => markOlderCopy(reading, memory));
+}
+
+function planUpToDamage(readings: readonly FolderReading[]): RecoveryPlan {
+  const disks = readings.flatMap(({ folder }) => folder?.facts ?? []);
+  return planRecovery(disks, CONFLICT_ADVICE);
+}
+
+async function planUnlessIntact(readings: readonly FolderReading[]): Promise<LogChoice> {
+  try {
+    const plan = planUpToDamage(readings);
+    if (!hasIntactQuorum(plan)) return await planFromReadings(readings);
+    throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}). The cluster needs no recovery: start it.`);
+  } catch (error) {
+    throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
+  }
 }
 
 /** `lastResort` discards the folders, so it is left out while one of them may be intact. */
@@ -52,7 +137,7 @@ function explainMissingLog(nodes: readonly SurvivingNodeData[], unused: UnusedRe
     return [summary, ...problems].join('\n');
   }
   if (nodes.every(({ state }) => state !== 'damaged'))
-    return [`No disk has any data left. ${lastResort}`, ...problems].join('\n');
+    return [`No disk has any data left. ${lastResort}`, ...describeUnusedRecords(unused), ...problems].join('\n');
   const summary = 'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
   return [summary, ...describeUnusedRecords(unused), lastResort, ...problems].join('\n');
 }
@@ -60,21 +145,14 @@ function explainMissingLog(nodes: readonly SurvivingNodeData[], unused: UnusedRe
 export const listUnreadable = (nodes: readonly SurvivingNodeData[]): readonly string[] =>
   nodes.flatMap(({ id, unreadable }) => (unreadable === true ? id : []));
 
-function adviseWithoutData(nodeCount: number, clusterFlags: TypedFlags | undefined): string {
-  if (clusterFlags === undefined) return `Restore a backup: ${formatLine('argv', 'restore FILE')}`;
+function adviseWithoutData(nodeCount: number, local: LocalSources | undefined): string {
+  if (local === undefined) return `Restore a backup: ${formatLine('argv', 'restore FILE')}`;
+
+  const { clusterFlags, savedFiles } = local;
   return [
     `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], { ...clusterFlags, replace: true })}`,
+    ...savedFiles.map((file) => `An earlier stop has saved this backup, which may be out of date: ${file}`),
     `Without a backup, delete the cluster before you start a new one: ${formatLine('argv', 'rm', [], clusterFlags)}`,
     "rm deletes the nodes' folders with any damaged files in data/wal and data/quarantine, so copy those first if you want to examine them.",
   ].join('\n');
-}
-
-function planOrRefuse(disks: readonly DiskFacts[]): RecoveryPlan {
-  try {
-    const plan = planRecovery(disks, CONFLICT_ADVICE);
-    if (!hasIntactQuorum(plan)) return plan;
-    throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}). The cluster needs no recovery: start it.`);
-  } catch (error) {
-    throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
-  }
 }

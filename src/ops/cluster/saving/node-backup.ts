@@ -5,42 +5,73 @@ import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
-import { fsyncDir } from '../../../base/file-system.ts';
-import type { KvClient } from '../../../client/kv-client.ts';
+import { fsyncDir, rename } from '../../../base/file-system.ts';
+import type { ClusterClient } from '../../../client/cluster-client.ts';
+import type { MemberStatus } from '../../../store/replica/status.ts';
 import type { SavedCopy } from '../driver.ts';
-import { copyIntoBackup } from './backup-copy.ts';
+import { type BackupSummary, copyIntoBackup } from './backup-copy.ts';
+import { PAGE_DEADLINE_MS } from './revision-reader.ts';
 import { nameSavedFile, savedFilesFolder } from './saved-files.ts';
 
+/** A write that the disk had begun before the hold can still be applied, so a backup may have to be repeated. */
+const MAX_ATTEMPTS = 3;
+
+export interface SavedNode {
+  readonly copy: SavedCopy;
+  /** The time in the backup. */
+  readonly savedAt: number;
+  /** The status of the node just before the backup. */
+  readonly status: MemberStatus;
+}
+
 /** The second place is the temporary folder, which is often on another disk. */
-export async function saveNodeAnywhere(kv: KvClient, dir: string, node: NodeId): Promise<SavedCopy> {
+export async function saveNodeAnywhere(
+  client: ClusterClient,
+  dir: string,
+  node: NodeId,
+  signal: AbortSignal,
+): Promise<SavedNode> {
   const name = nameSavedFile(dir, node);
   const reasons: string[] = [];
   for (const folder of [savedFilesFolder(dir), tmpdir()]) {
     try {
       const created = await mkdir(folder, { recursive: true, mode: 0o700 });
       if (created !== undefined) await fsyncDir(dirname(created));
-      return await saveNode(kv, node, resolve(folder, name));
+      return await saveSettledNode(client, node, resolve(folder, name), signal);
     } catch (error) {
+      signal.throwIfAborted();
       reasons.push(`in ${folder}: ${errorMessageOf(error)}`);
     }
   }
   throw new ClusterError(reasons.join('; '));
 }
 
-async function saveNode(kv: KvClient, node: NodeId, file: string): Promise<SavedCopy> {
+/** Saves the node again if it has applied more meanwhile. If that fails, the earlier backup stays. */
+async function saveSettledNode(client: ClusterClient, node: NodeId, file: string, signal: AbortSignal): Promise<SavedNode> {
+  const askStatus = (): Promise<MemberStatus> => client.status(node, { deadlineMs: PAGE_DEADLINE_MS, signal });
+  const save = async (status: MemberStatus, path: string): Promise<SavedNode> => {
+    const { keys, revision, time } = await saveNode(client, node, path, signal);
+    if (path !== file) await rename(path, file).then(() => fsyncDir(dirname(file)));
+    return { copy: { node, file, keys, revision }, savedAt: time, status };
+  };
+
+  let saved = await save(await askStatus(), file);
+  for (let attempt = 1; attempt < MAX_ATTEMPTS; attempt += 1) {
+    const status = await askStatus().catch(() => saved.status);
+    if (status.appliedIndex === saved.status.appliedIndex) break;
+    saved = await save(status, `${file}.tmp`).catch(() => saved);
+  }
+  return saved;
+}
+
+async function saveNode(kv: ClusterClient, node: NodeId, file: string, signal: AbortSignal): Promise<BackupSummary> {
   const handle = await open(file, 'wx', 0o600);
   try {
     const target = { write: (bytes: Uint8Array) => handle.appendFile(bytes), restart: null };
-    const { keys, revision } = await copyIntoBackup({
-      kv,
-      target,
-      from: node,
-      revision: null,
-      signal: new AbortController().signal,
-    });
+    const summary = await copyIntoBackup({ kv, target, from: node, revision: null, signal });
     await handle.sync();
     await fsyncDir(dirname(file));
-    return { node, file, keys, revision };
+    return summary;
   } catch (error) {
     await rm(file, { force: true });
     throw error;

@@ -7,6 +7,7 @@ import { cliCommandForCluster, clusterFlagsOfFolder } from '../files/home.ts';
 import { fileStamp } from '../files/private-files.ts';
 
 const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
+const SAVED_HOME = /^(.+)-\d{4}-\d\d-\d\dT[\d-]+Z$/;
 
 /** It lies beside the cluster's folder, which `restore` and `rm` delete. Scripts take every visible name there for a cluster. */
 export const savedFilesFolder = (dir: string): string => resolve(dirname(dir), '.saved');
@@ -27,12 +28,28 @@ export function listSavedFiles(dir: string, createdAt: number): readonly string[
     .map((name) => resolve(savedFilesFolder(dir), name));
 }
 
-/** For a user who has missed the output of the stop. */
-export function remindOfSavedFiles(dir: string, createdAt: number): readonly string[] {
-  const files = listSavedFiles(dir, createdAt).map((file) => `  ${file}`);
-  return files.length === 0
-    ? []
-    : ['An earlier stop has saved keys that were only in memory. You can restore them from:', ...files];
+/** All that was kept of clusters with this name: backups, and the clusters that a restore has replaced. */
+export function listKeptPaths(dir: string): readonly string[] {
+  return listNames(savedFilesFolder(dir))
+    .filter((name) => (SAVED_FILE.exec(name) ?? SAVED_HOME.exec(name))?.[1] === basename(dir))
+    .map((name) => resolve(savedFilesFolder(dir), name));
+}
+
+export function describeKeptPaths(paths: readonly string[]): readonly string[] {
+  if (paths.length === 0) return [];
+  return [
+    'These earlier copies remain until you delete them. They contain keys, and the folders also tokens:',
+    ...paths.map((path) => `  ${path}`),
+  ];
+}
+
+/** `isRunning`: some nodes still run, and the stop that comes first saves their memory. */
+export function adviseRecovery(dir: string, isRunning = false): readonly string[] {
+  const commands = [...(isRunning ? ['stop'] : []), 'recover', 'start --detach'];
+  return [
+    'Too few disks are intact to continue. Let recover choose the best of the remaining data, and then start the cluster:',
+    ...commands.map((command) => `  ${cliCommandForCluster(dir, command)}`),
+  ];
 }
 
 /** The commands that restore a saved file into the cluster folder `target`, and start it. */

@@ -76,16 +76,27 @@ export const RECOVERY_PROGRAMS = [
   program('recover', {
     cluster: 'local',
     remoteFlag: 'live',
-    params: [param('[node]', 'the folder of a single node, which becomes a cluster of its own (default: all of --cluster)')],
+    params: [
+      param(
+        '[node]',
+        "the folder of a single node, which becomes a cluster of its own (default: all of --cluster); with --live, a folder with copies of the members' data folders, each named after its node",
+      ),
+    ],
     group: 'backup and recovery',
-    summary: 'Continue with the remaining disks after a majority of them is lost. Asks first, and keeps the old data.',
+    summary:
+      'Continue with the best remaining data after a majority of the disks is lost or damaged. Asks first, and keeps the old data.',
     flags: {
       empty: flag.switch('with --live: begin again without keys, if every member answers and has none'),
       live: flag.switch('recover running nodes over the network; needs the admin token'),
       destroyed: DESTROYED_FLAG,
     },
-    examples: ['recover --cluster demo', 'recover /etc/raftkv', 'recover --live --cluster ./prod'],
-    nodePath: ({ values }) => values.get('node') ?? null,
+    examples: [
+      'recover --cluster demo',
+      'recover /etc/raftkv',
+      'recover --live --cluster ./prod',
+      'recover disks --live --cluster ./prod',
+    ],
+    nodePath: ({ flags, values }) => (flags.live ? null : (values.get('node') ?? null)),
     effect: 'irreversible',
   }),
   program('inspect', {

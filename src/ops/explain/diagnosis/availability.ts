@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
-import type { ClusterStatus } from '../../cluster/driver.ts';
+import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
 import { computeConnectivity, countReachableVotes, maxVotersReachableByLeader } from '../connectivity.ts';
 import { byHand, type Finding, type FindingKind, type RemedyStep, runCommand } from '../finding.ts';
 import { listAwaited } from '../node-texts.ts';
@@ -57,9 +57,16 @@ const writesAre = (state: 'stopped' | 'stalled', clause: string): Wording => ({
 });
 const no = (rest: string): Wording => ({ text: `No ${rest}.`, clause: `no ${rest}` });
 
+const AWAITS_RECOVERY: Symptom = {
+  kind: 'quorum',
+  ...no('node is running: no reads, no writes'),
+  evidence: ['Too few disks were intact at the last stop, which has saved the memory of the nodes.'],
+  remedy: [runCommand('recover'), runCommand('start', '--detach')],
+};
+
 /** Returns why writes fail, with the remedies of its likely causes among `others`, which are ranked; null if nothing says so. */
-export function findOutage(cluster: ClusterStatus, others: readonly Finding[]): Finding | null {
-  const symptom = findSymptom(cluster);
+export function findOutage(cluster: ClusterStatus, others: readonly Finding[], audit?: ClusterAudit): Finding | null {
+  const symptom = audit?.hasSavedMemory === true ? AWAITS_RECOVERY : findSymptom(cluster);
   if (symptom === null) return null;
   const { firstSteps = [], ignores = [], lastResort = [], withoutCause = [runCommand('why', 'leader')], ...found } = symptom;
   const causes = others.filter(({ kind, remedy }) => CAUSES.includes(kind) && !ignores.includes(kind) && remedy.length > 0);
@@ -92,7 +99,12 @@ const isCommand = (step: RemedyStep, name: string): step is RemedyStep & { reado
 
 /** Drops repeated steps, and joins commands that take a set of nodes. `trust` can lose writes, so it comes last. */
 function mergeSteps({ faults }: ClusterStatus, steps: readonly RemedyStep[]): readonly RemedyStep[] {
-  const distinct = [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
+  // A stop and a start end all faults, and start every node.
+  const isCovered = (step: RemedyStep): boolean => ['heal', 'resume', 'restart'].some((name) => isCommand(step, name));
+  const stops = steps.some((step) => isCommand(step, 'stop'));
+  const needed = stops ? steps.filter((step) => !isCovered(step)) : steps;
+  const distinct = [...new Map(needed.map((step) => [JSON.stringify(step), step])).values()];
+
   const argsOf = (name: string): readonly string[] => distinct.flatMap((step) => (isCommand(step, name) ? step.args : []));
   const healsAll = faults.length > 1 && argsOf('heal').length === faults.length;
   const joined = ['resume', 'restart'].filter((name) => argsOf(name).length > 0);

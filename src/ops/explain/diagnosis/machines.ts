@@ -6,11 +6,19 @@ import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { MIN_INODES } from '../../../store/replica/health.ts';
 import type { DiskSpace } from '../../../store/replica/status.ts';
-import { hasDamagedFiles } from '../../../store/replica/status.ts';
+import { hasHarmfulDamage } from '../../../store/replica/status.ts';
 import type { ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
-import { byHand, type Finding, runCommand } from '../finding.ts';
-import { isLocal, onMachines, refillNodes } from './remedies.ts';
+import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
+import {
+  canRecoverLive,
+  describePlannedRestart,
+  isLocal,
+  onMachines,
+  onPlatform,
+  recoverFromLostDisks,
+  refillNodes,
+} from './remedies.ts';
 import { isReporting, type ReportingNode } from './reports.ts';
 
 const GIB = 1_024 ** 3;
@@ -90,29 +98,44 @@ function findFullGroup(cluster: ClusterStatus, node: ReportingNode): Finding | n
   };
 }
 
-function findDamagedFiles(cluster: ClusterStatus, node: ReportingNode): Finding | null {
-  const { id, status } = node;
+function findDamagedFiles(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
   const damaged = status.fileCheck?.damaged ?? [];
   if (damaged.length === 0 || status.halted !== undefined) return null;
+
+  const finding = { kind: 'damaged', severity: 'error', nodes: [id] } as const;
+  const evidence = damaged.map(({ detail, file }) => `${file}: ${detail}.`);
+  if (!hasHarmfulDamage(status)) {
+    const text = `${id} has 1 damaged file, which is one of the two copies of its vote. Nothing is lost, and its next start repairs it.`;
+    const restart = isLocal(cluster)
+      ? runCommand('restart', id)
+      : onPlatform(cluster, [id], describePlannedRestart(cluster, [id]));
+    return { ...finding, text, evidence, remedy: [restart] };
+  }
+
+  const files = damaged.length === 1 ? 'that file' : 'them';
+  const text = `${id} has ${formatCountWithNoun(damaged.length, 'damaged file')}. It serves from memory, but its next start may need ${files}.`;
+  return { ...finding, text, evidence, remedy: replaceDamagedFiles(cluster, id) };
+}
+
+function replaceDamagedFiles(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
   const voters = listVoters(cluster);
   const intact = cluster.nodes.filter(
-    (each) => voters.includes(each.id) && isReporting(each) && !hasDamagedFiles(each.status) && !each.status.repairing,
+    (each) => voters.includes(each.id) && isReporting(each) && !hasHarmfulDamage(each.status) && !each.status.repairing,
   );
+  if (intact.length < majority(voters.length)) return recoverFromMemory(cluster);
+
   const [successor] = intact;
   const handOver = id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
-  const remedy =
-    intact.length >= majority(voters.length)
-      ? [...handOver, ...(isLocal(cluster) ? [] : [runCommand('can-stop', id)]), ...refillNodes(cluster, [id])]
-      : [
-          runCommand('backup', 'rescue.backup'),
-          byHand('restart no node until you have that backup; then restore it as a new cluster'),
-        ];
-  return {
-    kind: 'damaged',
-    severity: 'error',
-    nodes: [id],
-    text: `${id} has ${formatCountWithNoun(damaged.length, 'damaged file')}. It serves from memory, but its next start needs ${damaged.length === 1 ? 'that file' : 'them'}.`,
-    evidence: damaged.map(({ detail, file }) => `${file}: ${detail}.`),
-    remedy,
-  };
+  return [...handOver, ...(isLocal(cluster) ? [] : [runCommand('can-stop', id)]), ...refillNodes(cluster, [id])];
+}
+
+/** Only a look at the stopped disks tells whether a start needs the damaged part of a file. */
+function recoverFromMemory(cluster: ClusterStatus): readonly RemedyStep[] {
+  if (isLocal(cluster))
+    return [runCommand('stop'), { ...runCommand('recover'), when: 'if stop advises it' }, runCommand('start', '--detach')];
+  if (canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
+  return [
+    runCommand('backup', 'rescue.backup'),
+    byHand('restart no node until you have that backup; then restore it as a new cluster'),
+  ];
 }

@@ -3,7 +3,8 @@
 import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { isVerdict } from '../../../store/replica/halt.ts';
-import { platformCommands } from '../../cluster/deployment/platform-commands.ts';
+import { hasDamagedLog } from '../../../store/replica/status.ts';
+import { COPIES_FOLDER, platformCommands } from '../../cluster/deployment/platform-commands.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { listVoters } from '../connectivity.ts';
 import { byHand, type RemedyStep, runCommand } from '../finding.ts';
@@ -142,7 +143,7 @@ export function canRecoverLive(cluster: ClusterStatus): boolean {
   return !isLocal(cluster) && versions.length > 0 && !versions.some((version) => /^0\.[0-5]\./.test(version));
 }
 
-export const restoreLive = (file = 'FILE'): RemedyStep => runCommand('restore', file, '--live');
+export const restoreLive = (): RemedyStep => runCommand('restore', 'FILE', '--live');
 
 /** Only the operator knows whether a silent member is destroyed, so no printed command says so. */
 export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
@@ -151,15 +152,36 @@ export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
   return silent.length === 0 ? [] : [byHand(text)];
 }
 
-/** The last resort when a majority of the logs is lost: continuing from the node with the newest log. */
+/** No step restarts a node, since its memory may have more than any disk. */
+function recoverOnMachines(cluster: ClusterStatus): readonly RemedyStep[] {
+  const reporting = cluster.nodes.filter(isReporting);
+  if (!reporting.some(({ status }) => hasDamagedLog(status))) {
+    const hasData = cluster.nodes.some((node) => !isReporting(node) || node.status.lastIndex > 0);
+    return [hasData ? runCommand('recover', '--live') : restoreLive()];
+  }
+
+  // A start cuts a log at its damage. The entries after it are only in the folder, and an intact log can fill the hole before them.
+  const withLogs = reporting.filter(
+    ({ status }) => status.halted === undefined && (hasDamagedLog(status) || status.lastIndex > 0),
+  );
+  return [...withLogs.map(({ id }) => copyDataFolder(cluster, id)), runCommand('recover', COPIES_FOLDER, '--live')];
+}
+
+function copyDataFolder(cluster: ClusterStatus, id: string): RemedyStep {
+  const { deployment, operatorDir = '.' } = cluster;
+  const text = `leave ${id} running, and copy its data folder to ${COPIES_FOLDER}/${id} on this machine`;
+  if (deployment === undefined) return byHand(text);
+
+  const host = urlOf(cluster, id)?.hostname.replace(/^\[|\]$/g, '') || 'HOST';
+  return byHand(`${text} (${platformCommands(deployment).copyData(id, { host, operatorDir })})`);
+}
+
+/** The last resort when a majority of the logs is lost: `recover` continues from the best data that remain. */
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [byHand(engine.restore)];
   if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
-  if (canRecoverLive(cluster)) {
-    const hasData = cluster.nodes.some((node) => !isReporting(node) || node.status.lastIndex > 0);
-    return [...reachAllMembers(cluster), hasData ? runCommand('recover', '--live') : restoreLive()];
-  }
+  if (canRecoverLive(cluster)) return [...reachAllMembers(cluster), ...recoverOnMachines(cluster)];
   // An old disk may have reached a higher term than the intact one.
   const refusals = ({ id, status }: ReportingNode): number =>
     Number(isVerdict(status.halted?.cause) || findRefuser(cluster, id) !== undefined);

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import {
+  adviseComparison,
   describeApplyBacklog,
-  explainHalts,
   findBestElectionCandidate,
   isServingLeader,
   ProgressDeadline,
@@ -119,18 +119,18 @@ it('warns of nodes whose open files allow few connections, but not of a limit th
   expect(warnOfFewFiles([node('n1', 1, 'files'), ...fine])).toContain('allows only 1 connection on n1. Raise it');
 });
 
-it('names the halted nodes of a failed start, and advises restarting only those that the start stops', () => {
-  const statuses = [fakeStatus(n1, { halted: { cause: 'older-disk', detail: 'n1 does not serve.' } }), fakeStatus(n2)];
-  expect(explainHalts('/clusters/demo', statuses, ['n2', 'n3'])).toMatch(
-    /n1 does not serve\..*fault restart n2,n3 --cluster demo.*doctor --cluster demo/s,
-  );
-  expect(explainHalts('/clusters/demo', statuses, [])).not.toContain('restart');
-  expect(explainHalts('/clusters/demo', [fakeStatus(n2)], ['n2'])).toBe('');
+const compare = (statuses: Parameters<typeof adviseComparison>[2], launched: readonly string[]) =>
+  adviseComparison('/clusters/demo', 3, statuses, launched).join('\n');
+const outdated = { halted: { cause: 'older-disk', detail: '' } } as const;
+
+it('leads to doctor after a start that a minority has failed, and advises restarting only the nodes that the start stops', () => {
+  const statuses = [fakeStatus(n1, outdated), fakeStatus(n2)];
+  expect(compare(statuses, ['n2', 'n3'])).toMatch(/fault restart n2,n3 --cluster demo.*doctor --cluster demo/s);
+  expect(compare(statuses, [])).not.toContain('restart');
+  expect(compare([fakeStatus(n2)], ['n2'])).toBe('');
 });
 
-it('leads to doctor after a start that failed because nodes have lost entries', () => {
-  const statuses = [fakeStatus(n1, { repairing: true }), fakeStatus(n2, { repairing: true })];
-  expect(explainHalts('/clusters/demo', statuses, ['n1', 'n2'])).toMatch(
-    /see the choices.*fault restart n1,n2 --cluster demo.*doctor --cluster demo/s,
-  );
+it('offers another choice than recover only if a peer refuses the disks of the majority', () => {
+  expect(compare([fakeStatus(n1, { repairing: true }), fakeStatus(n2, { repairing: true })], ['n1', 'n2'])).toBe('');
+  expect(compare([fakeStatus(n1, outdated), fakeStatus(n2, outdated)], ['n1', 'n2'])).toMatch(/instead.*doctor --cluster demo/s);
 });

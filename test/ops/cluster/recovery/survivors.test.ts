@@ -24,7 +24,7 @@ afterEach(() => rmSync(home, { recursive: true }));
 const dirsOf = (count: number): ReadonlyMap<string, string> =>
   new Map(Array.from({ length: count }, (_, i) => [`n${i + 1}`, join(home, `n${i + 1}`)]));
 
-async function plan(count: number, logs: Readonly<Record<string, readonly number[]>>): ReturnType<typeof planFromFolders> {
+async function plan(count: number, logs: Readonly<Record<string, readonly number[]>>) {
   const dirs = dirsOf(count);
   for (const [id, terms] of Object.entries(logs)) await writeNode(dirs.get(id) ?? '', id, terms);
   return planFromFolders(dirs, [...dirs.keys()]);
@@ -123,9 +123,9 @@ describe('the plan of a recovery', () => {
   });
 
   it('advises a local cluster without any data to restore a backup with as many nodes, or to begin again', async () => {
-    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], { cluster: 'demo' })).rejects.toThrow(
-      /restore FILE 3 --cluster demo --replace\n.*rm --cluster demo\n.*quarantine/,
-    );
+    await expect(
+      planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], { clusterFlags: { cluster: 'demo' }, savedFiles: [], memory: [] }),
+    ).rejects.toThrow(/restore FILE 3 --cluster demo --replace\n.*rm --cluster demo\n.*quarantine/);
   });
 });
 

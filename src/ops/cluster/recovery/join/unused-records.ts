@@ -8,6 +8,8 @@ export type SkipReason =
   | SegmentProblem
   | { readonly kind: 'other-history' | 'unproved-replacement'; readonly id: string }
   | { readonly kind: 'distrusted'; readonly id: string; readonly problem: string }
+  | { readonly kind: 'foreign-memory' | 'stale-memory'; readonly path: string }
+  | { readonly kind: 'damaged-memory'; readonly path: string; readonly error: string }
   | { readonly kind: 'contradiction' };
 
 export interface UnusedRecords {
@@ -30,6 +32,12 @@ function describeReason(reason: SkipReason): string {
   switch (reason.kind) {
     case 'contradiction':
       return 'The damaged logs are not joined, because the disks contradict each other. One of them may be from a rehearsal.';
+    case 'damaged-memory':
+      return `WARNING: ${reason.path} has writes that the disks lack, but it cannot be used: ${reason.error}.`;
+    case 'foreign-memory':
+      return `${reason.path} is not used, because the disks hold another store.`;
+    case 'stale-memory':
+      return `${reason.path} is not used, because the cluster has had a leader since it was saved.`;
     case 'distrusted':
       return `The log of ${reason.id} is not used to fill holes: ${reason.problem}.`;
     case 'other-history':

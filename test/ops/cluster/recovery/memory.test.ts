@@ -1,0 +1,136 @@
+/** When `recover` uses the memory that a stop has saved. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
+import { encodeMachine } from '../../../../src/ops/backup/data-folder.ts';
+import { describeChoice } from '../../../../src/ops/backup/wording.ts';
+import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schemas.ts';
+import { fileStamp } from '../../../../src/ops/cluster/files/private-files.ts';
+import { buildState, hasIntactMajority, planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import { listKeptPaths, listSavedFiles } from '../../../../src/ops/cluster/saving/saved-files.ts';
+import { readSavedMemory, type SavedMemory, writeSavedMemory } from '../../../../src/ops/cluster/saving/saved-memory.ts';
+import { KvMachine } from '../../../../src/store/kv/machine.ts';
+import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
+import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const [LIFE, OTHER_LIFE] = ['a'.repeat(16), 'b'.repeat(16)];
+
+let dir = '';
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'raftkv-memory-'));
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+const data = (id: string) => join(dir, id, 'data');
+const dirs = () => new Map(IDS.map((id) => [id, data(id)]));
+
+/** Saves the state of a node that has applied entries with these terms. */
+function save(node: string, terms: readonly number[], savedAt = 60_000): SavedMemory {
+  const machine = new KvMachine();
+  for (const entry of entriesOf(terms)) machine.applyEntry(entry.index, entry.data, entry.time);
+  const file = join(dir, `${node}.backup`);
+  writeFileSync(file, Buffer.concat([...encodeMachine(machine, savedAt)]));
+
+  const applied = { index: asLogIndex(terms.length), term: asTerm(terms.at(-1) ?? 0) };
+  const { revision, size: keys } = machine;
+  return { node: asNodeId(node), file, keys, revision, savedAt, life: LIFE, applied, durableIndex: applied.index };
+}
+
+function noteStart(id: string, run: string, life = LIFE) {
+  const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [{ number: 1, id: run.repeat(16), term: 0, index: 0 }] };
+  writeFileSync(join(data(id), DISK_FILE), encodeChecked({ clusterId: CLUSTER_ID, history, life }));
+}
+
+const plan = (...memory: readonly SavedMemory[]) => planFromFolders(dirs(), IDS, { clusterFlags: {}, savedFiles: [], memory });
+
+/** The source, the number of keys, and the reasons for which copies are not used. */
+async function recover(...memory: readonly SavedMemory[]) {
+  const planned = await plan(...memory);
+  const source = `${'memory' in planned ? 'memory' : 'disk'} of ${planned.best.id}`;
+  return [source, buildState(planned).size, ...planned.reasons.map(({ kind }) => kind)];
+}
+
+describe('saved memory', () => {
+  it('is used from the node that has applied the most, and is named with its time', async () => {
+    await writeNode(data('n1'), 'n1', [1, 1]);
+    const memory = [save('n2', [1, 1, 1]), save('n3', [1, 1, 1, 1])];
+    expect(await recover(...memory)).toEqual(['memory of n3', 4]);
+    expect(describeChoice(await plan(...memory)).join('\n')).toMatch(/1970-01-01T00:01:00.000Z in \S+n3\.backup.*etcd's API/s);
+  });
+
+  it.each([
+    ['as much', [1, 1, 1]],
+    ['entries that the saved node had not applied', [1, 1, 1, 1]],
+  ])('gives way to a disk that has %s', async (_, terms) => {
+    await writeNode(data('n1'), 'n1', terms);
+    expect(await recover(save('n2', [1, 1, 1]))).toEqual(['disk of n1', terms.length]);
+  });
+
+  it('is preferred to the longer log of a deposed leader', async () => {
+    await writeNode(data('n1'), 'n1', [1], entriesOf([1, 1, 1, 1, 1]));
+    expect(await recover(save('n2', [1, 2]))).toEqual(['memory of n2', 2]);
+  });
+
+  it('shows that folders which look intact are older copies', async () => {
+    for (const id of IDS) await writeNode(data(id), id, [1, 1]);
+    const memory = [save('n1', [1, 1, 1]), save('n2', [1, 1, 1])];
+    expect([await hasIntactMajority(dirs(), memory.slice(1)), await hasIntactMajority(dirs(), memory)]).toEqual([true, false]);
+    expect(await recover(...memory)).toEqual(['memory of n1', 3]);
+  });
+
+  it('is used whole or not at all', async () => {
+    await writeNode(data('n1'), 'n1', [1]);
+    const [cut, replaced, whole] = [save('n1', [1, 1, 1, 1]), save('n2', [1, 1, 1]), save('n3', [1, 1])];
+    writeFileSync(cut.file, readFileSync(cut.file).subarray(0, -1));
+    save('n2', [1, 1, 1], 70_000);
+    expect(await recover(cut, replaced, whole)).toEqual(['memory of n3', 2, 'damaged-memory', 'damaged-memory']);
+    expect(await recover(cut)).toEqual(['disk of n1', 1, 'damaged-memory']);
+    rmSync(data('n1'), { recursive: true });
+    await expect(plan(cut)).rejects.toThrow(/Restore a backup.*n1\.backup has writes that the disks lack/s);
+  });
+
+  it('is not used beside the disk of another life', async () => {
+    await writeNode(data('n1'), 'n1', [1]);
+    noteStart('n1', '1', OTHER_LIFE);
+    expect(await recover(save('n2', [1, 1, 1]))).toEqual(['disk of n1', 1, 'foreign-memory']);
+  });
+
+  it('is not used if a leader has written since', async () => {
+    await writeNode(data('n1'), 'n1', [1], entriesOf([1, 2]));
+    expect(await recover(save('n2', [1, 1, 1], 1_500))).toEqual(['disk of n1', 2, 'stale-memory']);
+  });
+});
+
+describe('the list of saved memory', () => {
+  const config = { clusterId: CLUSTER_ID, nodes: IDS.map((id) => ({ id })) } as unknown as ClusterConfig;
+
+  it('outlasts the loss of a disk, but not a start by any means, or a new cluster id', async () => {
+    for (const [run, id] of IDS.entries()) {
+      await writeNode(data(id), id, [1]);
+      noteStart(id, String(run));
+    }
+    const memory = [save('n1', [1, 1])];
+    await writeSavedMemory(dir, config, memory);
+    rmSync(data('n3'), { recursive: true });
+    expect(await readSavedMemory(dir, config)).toEqual(memory);
+    expect(await readSavedMemory(dir, { ...config, clusterId: 'f'.repeat(32) })).toEqual([]);
+
+    noteStart('n2', '9');
+    expect(await readSavedMemory(dir, config)).toEqual([]);
+  });
+});
+
+describe('the folder .saved', () => {
+  it('gives a cluster only the backups from its own time, but rm names all that have its name', () => {
+    const saved = join(dir, '.saved');
+    const [earlier, own] = [1_000, 3_000].map((time) => join(saved, `demo-n1-${fileStamp(time)}.backup`));
+    const [replaced, other] = ['demo', 'demo-2'].map((name) => join(saved, `${name}-${fileStamp(2_000)}`));
+    for (const path of [earlier, own, replaced, other]) mkdirSync(path ?? '', { recursive: true });
+
+    expect(listSavedFiles(join(dir, 'demo'), 2_000)).toEqual([own]);
+    expect(listKeptPaths(join(dir, 'demo'))).toEqual([replaced, earlier, own]);
+  });
+});
