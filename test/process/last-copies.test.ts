@@ -17,7 +17,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { ClusterError } from '../../src/base/cluster-error.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
-import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
+import { clusterFilePaths, writeClusterConfig } from '../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
+import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { STORE_ENGINE } from '../../src/ops/cluster/launch/engine.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
@@ -181,7 +183,7 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
   expect((await cli(cluster, 'put during 1 --deadline 500ms')).exit).not.toBe(0);
   await finish();
   expect(existsSync(clusterFilePaths.savedMemory(cluster.dir))).toBe(false);
-  const [hearing, deaf] = [await cluster.client(), await cluster.client({ name: 'deaf' })];
+  const [hearing, deaf] = [await cluster.client(), await cluster.client({ clientName: 'deaf' })];
   await hearing.put('later', 'acknowledged');
   await expect(deaf.put('unheard', '1', { deadlineMs: 500 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
 
@@ -211,10 +213,13 @@ it('waits for a halted node that is busy, and says so if a node never answers', 
   writeFileSync(log, older);
   await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
 
-  await cli(cluster, 'fault stall n1 3s');
+  expect(await cli(cluster, 'fault stall n1 2s')).toMatchObject({ exit: 0 });
   expect(await saveAndGiveUp(cluster)).toMatchObject({ saved: [{ keys: 1 }], failures: [] });
 
-  await cli(cluster, 'fault stall n1 20s');
+  const { file } = await findCluster({ home: cluster.home });
+  const [unusedPort] = await findFreePorts(1);
+  const nodes = file.nodes.map((node) => ({ ...node, url: `ws://127.0.0.1:${unusedPort}` }));
+  await writeClusterConfig(cluster.dir, { ...file, nodes });
   expect(await cli(cluster, 'stop')).toMatchObject({
     exit: 0,
     err: expect.stringContaining('warning: n1 has not answered for 10 s'),

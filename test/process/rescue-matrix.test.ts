@@ -49,7 +49,11 @@ const hasDamage: Accident['isNoticed'] = ({ fileCheck }) => (fileCheck?.damaged.
 const ACCIDENTS = {
   'a deleted log': { apply: (data) => rmSync(logOf(data)), isNoticed: hasHalted },
   'a deleted folder': { apply: (data) => removeLiveFolder(data), isNoticed: hasHalted },
-  'an older log': { apply: (data, older) => writeFileSync(logOf(data), older), isNoticed: hasHalted },
+  // A node that writes on at once leaves a hole in that log, which it may find only as damage.
+  'an older log': {
+    apply: (data, older) => writeFileSync(logOf(data), older),
+    isNoticed: (status) => hasHalted(status) || hasDamage(status),
+  },
   'a damaged vote': { apply: (data) => overwrite(join(data, 'meta-a'), 20), isNoticed: hasDamage },
   'damage in one place': { apply: (data) => damageRecord(data, 2), isNoticed: hasDamage },
   'damage in different places': { apply: (data, _, place) => damageRecord(data, 2 + 2 * place), isNoticed: hasDamage },
@@ -121,8 +125,8 @@ interface Step {
 }
 
 async function askDoctor({ run }: Site): Promise<readonly Step[]> {
-  const { findings } = JSON.parse((await run('doctor', '--json')).out);
-  return findings[0].steps;
+  const { troubles } = JSON.parse((await run('doctor', '--json')).out);
+  return troubles[0]?.steps ?? [];
 }
 
 /** The cluster's flags are left out, since `run` has its own. */
@@ -190,7 +194,7 @@ describe('a cluster of init', () => {
     const client = new RaftKvClient({
       endpoints: ports.map((port) => `wss://127.0.0.1:${port}`),
       token: readFileSync(join(operatorDir, 'client.token'), 'utf8').trim(),
-      ca: readFileSync(join(operatorDir, 'ca.crt'), 'utf8'),
+      tls: { ca: readFileSync(join(operatorDir, 'ca.crt'), 'utf8') },
     });
     onTestFinished(async () => {
       client.close();

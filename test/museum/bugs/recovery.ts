@@ -2,6 +2,10 @@ import type { Bug } from '../bug.ts';
 
 const BY_SEEDS = { by: 'test', file: 'lab/recovery/recovery.test.ts', name: 'a recovery over the network' } as const;
 
+const JOIN_TESTS = 'ops/cluster/recovery/join/join-disks.test.ts';
+const MEMORY_TESTS = 'ops/cluster/recovery/memory.test.ts';
+const HOLD_TESTS = 'ops/cluster/saving/last-copies.test.ts';
+
 export const RECOVERY_BUGS: readonly Bug[] = [
   {
     name: 'recovery-ignores-silent-members',
@@ -24,9 +28,83 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     edits: [{ file: 'store/storage/wal/salvage.ts', find: 'if (followsHole) this.#terms = [];', replace: '' }],
     caught: {
       by: 'test',
-      file: 'ops/cluster/recovery/join/join-disks.test.ts',
+      file: JOIN_TESTS,
       name: 'joined logs (after a start: false) > have no link across a hole',
     },
+  },
+  {
+    name: 'snapshot-link-off-by-one',
+    title: "A recovery continues another disk's snapshot with entries that never followed it",
+    source: 'decision 13: damaged logs',
+    edits: [
+      {
+        file: 'ops/cluster/recovery/join/entry-pool.ts',
+        find: 'commitIndex >= this.base.index ?',
+        replace: 'commitIndex >= this.base.index - 1 ?',
+      },
+    ],
+    caught: { by: 'test', file: JOIN_TESTS, name: "a log in small segments > is not linked to another disk's snapshot" },
+  },
+  {
+    name: 'damaged-header-keeps-the-chain',
+    title: 'A recovery takes the entries after an installed snapshot for a contradiction, and drops them',
+    source: 'decision 13: damaged logs',
+    edits: [{ file: 'store/storage/wal/salvage.ts', find: 'chain.break();', replace: '' }],
+    caught: { by: 'test', file: JOIN_TESTS, name: 'a log in small segments > continues after an installed snapshot' },
+  },
+  {
+    name: 'one-sided-refusal-spoils-both',
+    title: 'The newer disk counts as damaged beside an older one',
+    source: 'decision 17',
+    edits: [
+      {
+        file: 'ops/cluster/recovery/mutual-refusals.ts',
+        find: 'refuses(folder, other) && refuses(other, folder)',
+        replace: 'refuses(folder, other) || refuses(other, folder)',
+      },
+    ],
+    caught: { by: 'test', file: 'ops/cluster/recovery/survivors.test.ts', name: 'the plan of a recovery > judges two disks' },
+  },
+  {
+    name: 'recovery-takes-the-oldest-memory',
+    title: 'Of the nodes that a stop has saved, a recovery takes the one that has applied the least',
+    source: 'decision 13: saved memory',
+    edits: [
+      {
+        file: 'ops/cluster/recovery/memory.ts',
+        find: 'b.applied.index - a.applied.index',
+        replace: 'a.applied.index - b.applied.index',
+      },
+    ],
+    caught: { by: 'test', file: MEMORY_TESTS, name: 'saved memory > is used from the node that has applied the most' },
+  },
+  {
+    name: 'unapplied-entries-count-as-saved',
+    title: 'A recovery prefers saved memory to a log that continues it',
+    source: 'decision 13: saved memory',
+    edits: [{ file: 'ops/cluster/recovery/memory.ts', find: '.best !== facts) continue;', replace: '.best === null) continue;' }],
+    caught: { by: 'test', file: MEMORY_TESTS, name: 'saved memory > gives way to a disk that has entries' },
+  },
+  {
+    name: 'old-backups-belong-to-a-new-cluster',
+    title: 'A new cluster is told to restore the keys of a deleted one with the same name',
+    source: 'decision 13: saved memory',
+    edits: [{ file: 'ops/cluster/saving/saved-files.ts', find: 'fileStamp(createdAt)', replace: 'fileStamp(0 * createdAt)' }],
+    caught: { by: 'test', file: MEMORY_TESTS, name: 'the folder .saved' },
+  },
+  {
+    name: 'stop-advises-the-oldest-copy',
+    title: 'A restart names the backup with the lowest revision',
+    source: 'decision 13: saved memory',
+    edits: [{ file: 'ops/cluster/saving/next-steps.ts', find: 'b.revision - a.revision', replace: 'a.revision - b.revision' }],
+    caught: { by: 'test', file: HOLD_TESTS, name: 'names the newest backup' },
+  },
+  {
+    name: 'stop-saves-while-writes-continue',
+    title: 'The saved memory lacks the writes that a node acknowledges until it stops',
+    source: 'decision 13: saved memory',
+    edits: [{ file: 'ops/cluster/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' }],
+    caught: { by: 'test', file: HOLD_TESTS, name: 'holds the writes of programs and of commands' },
   },
   {
     name: 'old-log-joins-recovered-cluster',

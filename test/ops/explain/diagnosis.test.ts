@@ -174,7 +174,7 @@ describe('symptoms', () => {
     );
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.text).toContain('n1, n2 and n3 lost entries');
-    expect(finding?.fix).toContain('raftkv-tui restore FILE --live');
+    expect(finding?.fix).toMatch(/copy its data folder to disks\/n1 .*raftkv-tui recover disks --live/);
   });
 
   it('advise mounting the volumes of empty disks before a recovery, which may lose writes', () => {

@@ -10,7 +10,7 @@ import { replayLog } from '../../../../src/ops/cluster/recovery/folder-facts.ts'
 import { losesNothing } from '../../../../src/ops/cluster/recovery/plan.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
-import { encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
+import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from './written-node.ts';
@@ -120,6 +120,21 @@ describe('the plan of a recovery', () => {
     await startAndStopNode(join(home, 'n1'), 'n1');
     const planned = await plan(3, {});
     expect([planned.nodes.map(({ state }) => state), losesNothing(planned)]).toEqual([['damaged', 'whole', 'lost'], false]);
+  });
+
+  it.each([
+    ['only one of them refuses the other', ['n1'], 'whole'],
+    ['they refuse each other', ['n1', 'n2'], 'damaged'],
+  ])('judges two disks of five if %s as out of date', async (_, refusers, state) => {
+    await plan(5, { n1: [1, 1, 1], n2: [1, 1] });
+    const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [{ number: 1, id: '1'.repeat(16), term: 0, index: 0 }] };
+    const otherRun = { disk: history.disk, run: { number: 1, id: '2'.repeat(16) }, term: 1, index: 1 };
+    const known = { ...otherRun, url: 'ws://127.0.0.1:1', ip: '127.0.0.1', formerDisks: [], formerUrl: null };
+    for (const id of ['n1', 'n2']) writeFileSync(join(home, id, DISK_FILE), encodeChecked({ history }));
+    for (const id of refusers) writeFileSync(join(home, id, PEER_DISKS_FILE), encodeChecked({ peers: { n1: known, n2: known } }));
+
+    const { nodes } = await plan(5, {});
+    expect(nodes.slice(0, 2).map((node) => node.state)).toEqual([state, state]);
   });
 
   it('advises a local cluster without any data to restore a backup with as many nodes, or to begin again', async () => {

@@ -57,9 +57,9 @@ describe('a halted node', () => {
     expect(outage?.fix).not.toContain('recover');
   });
 
-  it('is saved from the newest revision, and not restarted, when most nodes have lost their files', () => {
+  it('is saved, and not restarted, when most nodes of an old release have lost their files', () => {
     const [outage] = examine({ ...halt(halt(remote, 'n2', removed, 9), 'n3', removed), leader: null });
-    expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*restore n2.backup --node n1=/);
+    expect(outage?.fix).toMatch(/^raftkv-tui backup n2.backup --from n2 .*backup n3.backup .*restore the newest/);
     expect(outage?.fix).not.toContain('aside');
   });
 });

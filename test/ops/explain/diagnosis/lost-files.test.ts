@@ -46,7 +46,7 @@ it('has a silent machine started before the recovery', () => {
 it.each([
   [{ platform: 'systemd' }, /ssh \S+ sudo tar -c -C \/var\/lib\/raftkv\/data \. \| tar -x -C disks\/n1/],
   [{ platform: 'compose' }, /docker compose --project-directory \.\/prod exec -T n1 tar -c /],
-  [{ platform: 'kubernetes', namespace: 'shop' }, /kubectl -n shop exec kv-0 -- tar -c /],
+  [{ platform: 'kubernetes', namespace: 'shop' }, /kubectl -n shop exec n1 -- tar -c /],
 ])('gives the line that copies a damaged log on %o, but copies no halted node', (deployment, line) => {
   const place = { ...MACHINES, deployment } as Partial<ClusterStatus>;
   const advice = adviceOf(withHaltedMajority(place, { ...fakeLog([1], 1), repairing: true }));
@@ -60,5 +60,5 @@ it('has nodes that cannot leave their cluster backed up', () => {
 
 it('advises no refill before the other nodes can have elected a leader', () => {
   const cluster = withStatuses(LOCAL, { n1: { ...alone, halted }, n2: alone });
-  expect(adviceOf(withNode(cluster, 'n3', { state: 'down' }, null))).toBe('fault restart n3; once the other nodes run: doctor');
+  expect(adviceOf(withNode(cluster, 'n3', { state: 'down' }, null))).toBe('restart n3; once the other nodes run: doctor');
 });

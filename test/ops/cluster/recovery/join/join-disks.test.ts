@@ -11,7 +11,7 @@ import { planFromFolders } from '../../../../../src/ops/cluster/recovery/survivo
 import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
 import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../../src/store/node/data/divergence-file.ts';
-import type { LogEntry } from '../../../../../src/store/raft/stored-state.ts';
+import type { LogEntry, StoredSnapshot } from '../../../../../src/store/raft/stored-state.ts';
 import { logRecordByteLength } from '../../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES } from '../../../../../src/store/storage/wal/segment.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from '../written-node.ts';
@@ -172,14 +172,45 @@ describe('a log in small segments', () => {
 
   it('is linked to its snapshot by the commit index', async () => {
     const n1 = write('n1', NEW);
-    const { index, term, time } = NEW[1] as LogEntry;
-    const metadata = { last: { index, term }, time, configuration: { voters: IDS.map(asNodeId), outgoing: [], learners: [] } };
-    n1.call<unknown>((done) =>
-      n1.opened.snapshots.write(metadata, createSnapshotChunkSource(stateOf(NEW.slice(0, 2)), 1_000), done),
-    );
+    writeSnapshot(n1, NEW.slice(0, 2));
     change(n1, 1, (bytes) => bytes.fill(0, 0, bytes.indexOf('k2')));
     save(n1);
     expect(await recover()).toEqual(['222', 0]);
+  });
+
+  function writeSnapshot(member: Member, log: readonly LogEntry[]) {
+    const { index, term, time } = log.at(-1) as LogEntry;
+    const metadata = { last: { index, term }, time, configuration: { voters: IDS.map(asNodeId), outgoing: [], learners: [] } };
+    return member.call<StoredSnapshot>((done) =>
+      member.opened.snapshots.write(metadata, createSnapshotChunkSource(stateOf(log), 1_000), done),
+    );
+  }
+
+  /** Returns the member, and leaves it open. */
+  function installSnapshot(member: Member, log: readonly LogEntry[]) {
+    member.term = 9;
+    member.append([]);
+    member.commit = log.length;
+    member.append([], writeSnapshot(member, log));
+    return member;
+  }
+
+  it("is not linked to another disk's snapshot if it is committed only up to the entry before", async () => {
+    await writeDamaged('n1', entriesOf([1, 1, 1, 3, 3]), 2, 2);
+    save(append(installSnapshot(new Member(asNodeId('n2'), SEGMENT_BYTES), entriesOf([1, 1, 2])), []));
+    expect((await plan()).best.last).toEqual({ index: 3, term: 2 });
+  });
+
+  it('continues after an installed snapshot that a damaged header hides', async () => {
+    const all = entriesOf([1, 1, 2, 2, 3, 3]);
+    const n1 = write('n1', all.slice(0, 2));
+    const oldSegment = Buffer.from(n1.disk.peek(segment(1)) ?? []);
+    n1.open();
+    append(installSnapshot(n1, all.slice(0, 4)), all.slice(4));
+    n1.disk.put(segment(1), oldSegment);
+    change(n1, 2, (bytes) => bytes.map((byte, at) => (at === 0 || at === 1 ? byte ^ 0xff : byte)));
+    save(n1);
+    expect(await recover()).toEqual(['33', 0]);
   });
 
   it('says that a segment has lost its header', async () => {

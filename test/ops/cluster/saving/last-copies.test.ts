@@ -1,0 +1,50 @@
+/** Saving nodes that run in this process. test/process/last-copies.test.ts has the commands that stop real ones. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { asNodeId } from '../../../../src/base/brand.ts';
+import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
+import { findCluster } from '../../../../src/ops/cluster/files/find-cluster.ts';
+import { createLocalClusterClient } from '../../../../src/ops/cluster/local-client.ts';
+import { saveLastCopies } from '../../../../src/ops/cluster/saving/last-copies.ts';
+import { prepareNextSteps } from '../../../../src/ops/cluster/saving/next-steps.ts';
+import { WriteHold } from '../../../../src/ops/cluster/saving/write-hold.ts';
+import { embeddedCluster } from '../../../process/embedded-cluster.ts';
+
+async function openSingleNode() {
+  const cluster = await embeddedCluster({ nodes: 1 });
+  const { file } = await findCluster({ home: cluster.home });
+  const operator = await createLocalClusterClient(cluster.dir, file, 'admin');
+  onTestFinished(() => operator.close());
+  return { cluster, file, operator };
+}
+
+it('holds the writes of programs and of commands until it is released, and keeps the active faults', async () => {
+  const { cluster, operator } = await openSingleNode();
+  await cluster.run('fault lose-reply client:deaf --share 1');
+  const [program, deaf] = [await cluster.client(), await cluster.client({ clientName: 'deaf' })];
+  const isAcknowledged = (client: typeof operator) => client.put('key', 'v', { deadlineMs: 200 }).then(Boolean, () => false);
+
+  const hold = new WriteHold(operator, cluster.dir);
+  const id = asNodeId('n1');
+  expect(await hold.begin([{ id, pid: process.pid, status: null, isPaused: false, lacksLog: false }])).toEqual([]);
+  expect(await Promise.all([program, operator].map(isAcknowledged))).toEqual([false, false]);
+
+  await hold.release();
+  await Promise.all([program.put('a', '1'), operator.put('b', '1')]);
+  expect(await isAcknowledged(deaf)).toBe(false);
+});
+
+it('saves nothing once it is interrupted', async () => {
+  const { cluster } = await openSingleNode();
+  rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log'));
+  const { finish, ...copies } = await saveLastCopies(cluster.dir, { nodes: null, signal: AbortSignal.abort() });
+  expect([copies, await finish()]).toEqual([{ saved: [], notes: [], failures: [] }, []]);
+});
+
+it('names the newest backup while a node runs, and only for a second cluster', async () => {
+  const { cluster, file } = await openSingleNode();
+  const saved = [5, 9, 7].map((revision) => ({ node: asNodeId('n1'), file: `at-${revision}.backup`, keys: 1, revision }));
+  const [, restore] = await prepareNextSteps(cluster.dir, file, { saved, memory: [], warnings: [] });
+  expect(restore).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
+});
