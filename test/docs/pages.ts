@@ -11,7 +11,6 @@ export const OPERATOR_PAGES: readonly string[] = [
   'deploy',
   'security',
   'monitoring',
-  'disks',
   'upgrades',
   'members',
   'backup',

@@ -6,6 +6,16 @@ const loseDisks = (hosts: string): readonly string[] => [
   `for host in ${hosts}; do ssh $host sudo systemctl start raftkv; done`,
 ];
 
+const retireNodes = (hosts: string, prefix: string): readonly string[] => [
+  `for host in ${hosts}; do ssh $host 'sudo systemctl disable --quiet --now raftkv && sudo mv /etc/raftkv /var/lib/raftkv/${prefix}-config'; done`,
+  `for host in ${hosts}; do ssh $host sudo mv /var/lib/raftkv/data /var/lib/raftkv/${prefix}-data; done`,
+];
+
+const addToProd2 = (id: string, host: string, voters: number): readonly string[] => [
+  `raftkv-tui member add ${id}=${host}:7000 --cluster ./prod2 && sh push.sh prod2 ${id}=${host}`,
+  `raftkv-tui member ls --cluster ./prod2 | grep '^${voters} voters, quorum 2'`,
+];
+
 /** The pages restart a node so often that it would look like a restart loop, so this also clears the record of its runs. */
 function switchAllTo(version: string): string {
   const steps = [
@@ -22,13 +32,14 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     // The service must come back after a crash.
     { before: 'ssh host1 sudo journalctl', lines: ['ssh host2 sudo systemctl kill --signal=KILL raftkv'] },
   ],
-  'docs/operate/monitoring.md': [{ before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] }],
-  'docs/operate/disks.md': [
+  'docs/operate/security.md': [
+    // A node loads the new token without a restart.
     {
-      before: 'raftkv-tui doctor',
-      lines: ['raftkv-tui can-stop n2 --wait 1m --cluster ./prod && ssh host2 sudo rm -r /var/lib/raftkv/data/wal'],
+      before: 'raftkv-tui token remove',
+      lines: [`ssh host3 sudo journalctl -u raftkv -o cat -g reloaded -n 1 | grep '"tokens":4'`],
     },
   ],
+  'docs/operate/monitoring.md': [{ before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] }],
   'docs/operate/upgrades.md': [
     // Begin with the previous release, and with n3 as the leader.
     {
@@ -66,17 +77,44 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     },
   ],
   'docs/operate/recovery.md': [
-    { before: 'raftkv-tui recover --live', lines: loseDisks('host3 host4') },
+    {
+      before: 'raftkv-tui doctor',
+      lines: ['raftkv-tui can-stop n2 --wait 1m --cluster ./prod && ssh host1 sudo rm -r /var/lib/raftkv/data/wal'],
+    },
+    // The halted node can still be saved.
+    {
+      before: "ssh host1 'sudo systemctl stop raftkv",
+      lines: ["raftkv-tui backup rescue.backup --from n2 --cluster ./prod 2>&1 | grep 'saved 1 key'"],
+    },
+    // The refilled node must have caught up, since it is the one that remains.
+    {
+      before: 'raftkv-tui recover --live',
+      lines: ['raftkv-tui can-stop n4 --wait 1m --cluster ./prod', ...loseDisks('host3 host4')],
+    },
     { before: 'raftkv-tui restore monday.backup --live --yes --cluster', lines: loseDisks('host1 host3 host4') },
     // A machine that has another node refuses the folder.
     {
-      before: 'for host in host1 host3 host4',
-      lines: ["sh push.sh prod2 n1=host1 2>&1 | grep 'Nothing was changed: this machine has n2'"],
+      before: 'sh push.sh prod2',
+      lines: [
+        "sh push.sh prod2 n1=host1 2>&1 | grep 'Nothing was changed: this machine has n2'",
+        ...retireNodes('host1 host3 host4', 'old'),
+      ],
     },
     {
       before: 'ssh host3 sudo systemctl stop raftkv',
       lines: [
+        "raftkv-tui member ls --cluster ./prod2 | grep '^3 voters, quorum 2'",
         'raftkv-tui can-stop n1 --wait 1m --cluster ./prod2 && ssh host1 sudo systemctl stop raftkv && ssh host4 sudo systemctl stop raftkv',
+      ],
+    },
+    // The recovered node has the data, and grows to a cluster of three as the page says.
+    {
+      before: null,
+      lines: [
+        'raftkv-tui get user:42 --cluster ./prod2 | grep -x ann',
+        ...retireNodes('host1 host4', 'lost'),
+        ...addToProd2('n4', 'host1', 2),
+        ...addToProd2('n5', 'host4', 3),
       ],
     },
   ],

@@ -18,6 +18,7 @@ const HAS_ETCD = ['etcd', 'etcdctl'].every(isInstalled);
 export const NOT_RUN: Table<string> = [
   [/^np[mx] /, 'It builds or installs the program. install.test.ts and the tours do that.'],
   [/^sudo install /, 'It installs the executable. The tests in test/executable do that.'],
+  [/^mkdir -p disks /, 'It copies a folder from another machine. copy-lines.test.ts compares it with the advice of doctor.'],
   [/^(docker|kubectl|kv\b)/, 'It needs a container engine. containers.test.ts runs the files without one.'],
   ...['status', 'recover --live', 'recover --live --empty', 'restore monday.backup --live'].map(
     (words) => [new RegExp(`^raftkv-tui ${words} --cluster ./dev$`), 'containers.test.ts runs it.'] as const,
