@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { asNodeId } from '../../src/base/brand.ts';
 import { ClusterError } from '../../src/base/cluster-error.ts';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
 import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-work.ts';
@@ -195,7 +196,7 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
 async function awaitNextFileCheck(cluster: TestCluster) {
   const client = await cluster.client();
   const since = Date.now();
-  await until(async () => ((await client.status('n1')).fileCheck?.checkedAt ?? 0) > since + 1_500);
+  await until(async () => ((await client.status(asNodeId('n1'))).fileCheck?.checkedAt ?? 0) > since + 1_500);
 }
 
 it('pauses a node again if the stop is given up', async () => {
@@ -228,7 +229,7 @@ it('waits for a halted node that is busy, and says so if a node never answers', 
 
 it('warns of entries that no saved node has applied', async () => {
   const cluster = await testCluster({ nodes: 3 });
-  const leader = await cluster.leader();
+  const leader = asNodeId(await cluster.leader());
   const client = await cluster.client();
   const { lastIndex } = await client.status(leader);
   await cli(cluster, `fault disk ${ids(3).filter((id) => id !== leader)} --hang`);

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { NodeId } from '../../src/base/brand.ts';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
@@ -19,7 +20,7 @@ import { type CommandRun, runCommand } from './run-command.ts';
 const EARLY_KEYS = 12;
 
 interface Site {
-  readonly ids: readonly string[];
+  readonly ids: readonly NodeId[];
   readonly client: RaftKvClient;
   readonly data: (id: string) => string;
   readonly run: (...words: readonly string[]) => Promise<CommandRun>;

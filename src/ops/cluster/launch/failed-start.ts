@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
 import { mayHoldData } from '../files/data-files.ts';
 import { clusterFilePaths, readClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -52,7 +53,7 @@ export async function endFailedStart(
   if (config === null || config.engine !== undefined) return error;
 
   const isDown = await isClusterDown(dir, config).catch(() => false);
-  const hasMemory = isDown && memory.length > 0 && (await listAgain(dir, config, memory));
+  const hasMemory = memory.length > 0 && (await listAgain(dir, config, memory));
   if (!(error instanceof ClusterError)) return error;
 
   const needsRecovery = hasMemory || hasLostMajority(dir, config, error);
@@ -64,11 +65,14 @@ export async function endFailedStart(
 /** No leader has served, so the memory is still current. If the list cannot be written, `recover` names the files as backups. */
 async function listAgain(dir: string, config: ClusterConfig, memory: readonly SavedMemory[]): Promise<boolean> {
   const { readSavedMemory, writeSavedMemory } = await import('../saving/saved-memory.ts');
-  const newer = (await readSavedMemory(dir, config)).filter(({ file }) => memory.every((copy) => copy.file !== file));
-  return writeSavedMemory(dir, config, [...memory, ...newer]).then(
-    () => true,
-    () => false,
-  );
+  const write = async (): Promise<boolean> => {
+    if (!(await isClusterDown(dir, config))) return false;
+
+    const newer = (await readSavedMemory(dir, config)).filter(({ file }) => memory.every((copy) => copy.file !== file));
+    await writeSavedMemory(dir, config, [...memory, ...newer]);
+    return true;
+  };
+  return withClusterFolderLock(dir, write).catch(() => false);
 }
 
 function hasLostMajority(dir: string, { nodes }: ClusterConfig, error: ClusterError): boolean {

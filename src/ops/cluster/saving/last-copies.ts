@@ -45,13 +45,18 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
   const { signal = new AbortController().signal } = request;
   try {
     const danger = await survey.findDanger(config);
-    if (danger === null || signal.aborted) return { ...NONE, finish: () => undo().then(() => []) };
+    const finish = (): Promise<readonly string[]> => undo().then(() => []);
+    if (danger === null || signal.aborted) return { ...NONE, finish };
+    if (!mayNeedRecovery(danger)) return { ...NONE, failures: danger.silent.map(describeSilent), finish };
     return await saveEndangered({ client, dir, config, signal, undo }, danger);
   } catch (error) {
     await undo();
     throw error;
   }
 }
+
+const mayNeedRecovery = ({ endangered, members }: Danger): boolean =>
+  endangered.length > 0 || members.some(({ status }) => status !== null && whyNotServing(status) !== null);
 
 async function saveEndangered(rescue: Rescue, { endangered, members, silent }: Danger): Promise<LastCopies> {
   const { client, config, dir } = rescue;
@@ -66,8 +71,6 @@ async function saveEndangered(rescue: Rescue, { endangered, members, silent }: D
   const saved = copies.map(({ copy }) => copy);
   const memory = copies.flatMap(placeInLog);
   const warnings = members.some(isLeader) ? [] : warnOfUnapplied(copies);
-  const mayNeedRecovery =
-    endangered.length > 0 || members.some(({ status }) => status !== null && whyNotServing(status) !== null);
   return {
     saved,
     notes: endangered.flatMap((member) =>
@@ -77,7 +80,7 @@ async function saveEndangered(rescue: Rescue, { endangered, members, silent }: D
     finish: async () => {
       await hold.release();
       await rescue.undo();
-      return mayNeedRecovery ? prepareNextSteps(dir, config, { saved, memory, warnings }) : [];
+      return prepareNextSteps(dir, config, { saved, memory, warnings });
     },
   };
 }

@@ -1,6 +1,7 @@
 /** Says how to continue after nodes with lost or damaged data have stopped. It never chooses among the copies, as `recover` does. */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { SavedCopy } from '../driver.ts';
+import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
 import { isClusterDown } from '../files/find-cluster.ts';
@@ -17,29 +18,31 @@ export interface SavedNodes {
   readonly warnings: readonly string[];
 }
 
-/** If the whole cluster is down, it also leaves the saved memory for `recover`. */
+/** If the whole cluster is down, it also leaves the saved memory for `recover`. The lock keeps a start from coming between. */
 export async function prepareNextSteps(dir: string, config: ClusterConfig, nodes: SavedNodes): Promise<readonly string[]> {
-  const { memory, saved, warnings } = nodes;
-  if (!(await isClusterDown(dir, config)))
-    return saved.length === 0 ? [] : [...warnings, ...adviseSecondCluster(dir, config, saved)];
-
-  const dataDirs = new Map(config.nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
-  if (await hasIntactMajority(dataDirs, memory)) {
-    const advice = [
-      'The cluster needs no recovery, since its disks have all that a start needs. To continue, run:',
-      `  ${cliCommandForCluster(dir, 'start --detach')}`,
-    ];
-    return saved.length === 0 ? [] : advice;
-  }
-
+  const { saved, warnings } = nodes;
+  const asBackup = saved.length === 0 ? [] : [...warnings, ...adviseSecondCluster(dir, config, saved)];
   try {
-    if (memory.length > 0) await writeSavedMemory(dir, config, memory);
-    return [...warnings, ...adviseRecovery(dir)];
+    return await withClusterFolderLock(dir, async () =>
+      (await isClusterDown(dir, config)) ? handOver(dir, config, nodes) : asBackup,
+    );
   } catch (error) {
-    const failure = `warning: recover cannot use the saved memory, because its list could not be written: ${errorMessageOf(error)}`;
-    return [...warnings, failure, ...adviseSecondCluster(dir, config, saved)];
+    return saved.length === 0 ? [] : [`warning: recover cannot use the saved memory: ${errorMessageOf(error)}`, ...asBackup];
   }
 }
+
+async function handOver(dir: string, config: ClusterConfig, { memory, saved, warnings }: SavedNodes): Promise<readonly string[]> {
+  const dataDirs = new Map(config.nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
+  if (await hasIntactMajority(dataDirs, memory)) return saved.length === 0 ? [] : adviseStart(dir);
+
+  if (memory.length > 0) await writeSavedMemory(dir, config, memory);
+  return [...warnings, ...adviseRecovery(dir)];
+}
+
+const adviseStart = (dir: string): readonly string[] => [
+  'The cluster needs no recovery, since its disks have all that a start needs. To continue, run:',
+  `  ${cliCommandForCluster(dir, 'start --detach')}`,
+];
 
 /** A node that runs may write, after which saved memory is only a backup. */
 function adviseSecondCluster(dir: string, config: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {

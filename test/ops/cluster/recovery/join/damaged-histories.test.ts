@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../../src/base/random.ts';
 import { readFolder, replayLog } from '../../../../../src/ops/cluster/recovery/folder-facts.ts';
 import { type DiskFacts, hasIntactQuorum, planRecovery } from '../../../../../src/ops/cluster/recovery/plan.ts';
-import { type FolderPlan, planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
+import { type DiskPlan, planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
 import { rangeQueryOf } from '../../../../../src/store/kv/range.ts';
 import { findNextLogRecordHeader, logRecordEnd } from '../../../../../src/store/storage/wal/record.ts';
 import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../../../src/store/storage/wal/segment.ts';
@@ -71,7 +71,7 @@ async function planBothWays({ members }: WrittenHistory) {
   }
 }
 
-function expectRealLog(history: WrittenHistory, { best, reasons, source }: FolderPlan, label: string) {
+function expectRealLog(history: WrittenHistory, { best, reasons, source }: DiskPlan, label: string) {
   const log = history.logEndingWith(best.last) ?? expect.fail(`${label}: that entry never existed`);
   const everything = rangeQueryOf({ start: '' });
   expect([...source.entries], label).toEqual(log.slice(log.length - source.entries.length));
