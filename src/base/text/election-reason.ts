@@ -1,38 +1,107 @@
 /**
- * The Raft core gives the reason of an election or a role change as a sentence. Those sentences are fixed values of the protocol:
- * nodes of all releases report them, and recordings and `--json` keep them. Only this file reads them. Other code uses their types.
+ * The reasons for an election or a role change. The Raft core names them by type, and reports them as sentences.
+ *
+ * The sentences are fixed values of the protocol: nodes of all releases report them, and recordings and `--json` keep them.
+ * `stringifyElectionReason` writes them, and `parseElectionReason` reads those that arrive from nodes and recordings.
+ * `formatElectionReason` has the words for the screen, which may change.
  */
 import type { NodeId } from '../brand.ts';
 
-/** The reasons that name neither a node nor a number. */
-const PLAIN_REASONS = {
-  'asked to': 'requested',
-  'alone in the cluster': 'only-voter',
-  'no leader in sight': 'no-leader',
-  'too few answered the pre-vote': 'pre-vote-timeout',
-  'nobody won the election': 'vote-timeout',
-  'the log misses entries': 'entries-missing',
-  'the disk is stuck': 'disk-stalled',
-  'its disk has no room for the entries that it needs to lead': 'disk-full',
-  'the disks of a majority are full': 'majority-full',
-  'a lease may rest on its vote': 'bound-by-lease',
-  'members that count other voters may elect another leader': 'rival-members',
-  'another node counts this one as a member of a larger cluster': 'rival-members',
-  'it has stopped serving': 'halted',
-  'its state differs from the majority': 'diverged',
+/** The sentences of the reasons that name neither a node nor a number. */
+const PLAIN_SENTENCES = {
+  requested: 'asked to',
+  'only-voter': 'alone in the cluster',
+  'no-leader': 'no leader in sight',
+  'pre-vote-timeout': 'too few answered the pre-vote',
+  'vote-timeout': 'nobody won the election',
+  'entries-missing': 'the log misses entries',
+  'disk-stalled': 'the disk is stuck',
+  'disk-full': 'its disk has no room for the entries that it needs to lead',
+  'majority-full': 'the disks of a majority are full',
+  'bound-by-lease': 'a lease may rest on its vote',
+  'rival-members': 'members that count other voters may elect another leader',
+  'larger-cluster': 'another node counts this one as a member of a larger cluster',
+  halted: 'it has stopped serving',
+  diverged: 'its state differs from the majority',
 } as const;
 
-type PlainKind = (typeof PLAIN_REASONS)[keyof typeof PLAIN_REASONS];
+type PlainKind = keyof typeof PLAIN_SENTENCES;
 
-export type ElectionReason =
-  | { readonly kind: PlainKind | 'removed' | 'empty-disk' }
-  | { readonly kind: 'connection-closed' | 'leader-gone' | 'transfer' | 'rival-won' | 'leader-heard'; readonly leader: NodeId }
+/** Why a node with an empty disk does not take part in the cluster yet. */
+export type EmptyDiskReason =
+  | { readonly kind: 'awaits-addition' | 'awaits-leader' | 'not-a-member' | 'asks-again'; readonly node: NodeId }
+  | { readonly kind: 'awaits-answers' | 'awaits-repair'; readonly node: NodeId; readonly peers: readonly NodeId[] }
+  | { readonly kind: 'majority-empty'; readonly empty: readonly NodeId[]; readonly memberCount: number };
+
+/** A reason that the Raft core can give. */
+export type CoreReason =
+  | { readonly kind: PlainKind }
+  | { readonly kind: 'connection-closed' | 'leader-gone' | 'transfer' | 'rival-won'; readonly leader: NodeId }
+  | { readonly kind: 'leader-heard'; readonly leader: NodeId; readonly term: number }
   | { readonly kind: 'leader-silent'; readonly leader: NodeId; readonly silenceMs: number }
   | { readonly kind: 'majority-silent' | 'disk-silent'; readonly silenceMs: number }
   | { readonly kind: 'newer-term' | 'newer-candidate'; readonly peer: NodeId; readonly term: number }
   | { readonly kind: 'pre-vote-won' | 'elected' | 'refused'; readonly voters: readonly NodeId[] }
-  /** A sentence of a later release, or about etcd. */
-  | { readonly kind: 'unknown' };
+  | { readonly kind: 'removed'; readonly node: NodeId }
+  | EmptyDiskReason;
+
+/** A sentence is `unknown` if it comes from another release, or is about etcd. */
+export type ElectionReason = CoreReason | { readonly kind: 'unknown' };
+
+export function stringifyElectionReason(reason: CoreReason): string {
+  switch (reason.kind) {
+    case 'connection-closed':
+      return `the connection to ${reason.leader} closed`;
+    case 'leader-gone':
+      return `${reason.leader} seems to be gone`;
+    case 'transfer':
+      return `${reason.leader} hands over`;
+    case 'rival-won':
+      return `${reason.leader} leads`;
+    case 'leader-heard':
+      return `${reason.leader} leads term ${reason.term}`;
+    case 'leader-silent':
+      return `no word from ${reason.leader} for ${reason.silenceMs} ms`;
+    case 'majority-silent':
+      return `no majority heard for ${reason.silenceMs} ms`;
+    case 'disk-silent':
+      return `the disk has not answered for ${reason.silenceMs} ms`;
+    case 'newer-term':
+      return `${reason.peer} is in term ${reason.term}`;
+    case 'newer-candidate':
+      return `${reason.peer} campaigns in term ${reason.term}`;
+    case 'pre-vote-won':
+      return `encouraged by ${reason.voters.join(', ')}`;
+    case 'elected':
+      return `elected by ${reason.voters.join(', ')}`;
+    case 'refused':
+      return `refused by ${reason.voters.join(', ')}`;
+    case 'removed':
+      return `${reason.node} is no member any more`;
+
+    case 'awaits-addition':
+      return `${reason.node} waits until it is added to the cluster`;
+    case 'awaits-leader':
+      return `${reason.node} waits for a leader`;
+    case 'not-a-member':
+      return `${reason.node} is not a member of the cluster`;
+    case 'asks-again':
+      return `${reason.node} has an empty disk and is asking the other nodes again`;
+    case 'awaits-answers':
+      return `${reason.node} has an empty disk and waits for ${reason.peers.join(', ')} to answer`;
+    case 'awaits-repair':
+      return `${reason.node} has an empty disk and waits until a leader has repaired the log of ${reason.peers.join(', ')}`;
+    case 'majority-empty':
+      return (
+        `${reason.empty.length} of ${reason.memberCount} disks are empty (${reason.empty.join(', ')}): ` +
+        'they may have held the only copies of acknowledged writes. ' +
+        'Continue from the remaining data with raftkv-tui recover, or restore a backup; doctor shows the steps'
+      );
+
+    default:
+      return PLAIN_SENTENCES[reason.kind];
+  }
+}
 
 const toNode = (name: string): NodeId => name as NodeId;
 const toNodes = (names: string): readonly NodeId[] => names.split(', ').map(toNode);
@@ -42,7 +111,7 @@ const PATTERNS: readonly (readonly [RegExp, (first: string, second: string) => E
   [/^(\S+) seems to be gone$/, (leader) => ({ kind: 'leader-gone', leader: toNode(leader) })],
   [/^(\S+) hands over$/, (leader) => ({ kind: 'transfer', leader: toNode(leader) })],
   [/^(\S+) leads$/, (leader) => ({ kind: 'rival-won', leader: toNode(leader) })],
-  [/^(\S+) leads term \d+$/, (leader) => ({ kind: 'leader-heard', leader: toNode(leader) })],
+  [/^(\S+) leads term (\d+)$/, (leader, term) => ({ kind: 'leader-heard', leader: toNode(leader), term: Number(term) })],
   [
     /^no word from (\S+) for (\d+) ms$/,
     (leader, ms) => ({ kind: 'leader-silent', leader: toNode(leader), silenceMs: Number(ms) }),
@@ -54,12 +123,29 @@ const PATTERNS: readonly (readonly [RegExp, (first: string, second: string) => E
   [/^encouraged by (.+)$/, (voters) => ({ kind: 'pre-vote-won', voters: toNodes(voters) })],
   [/^elected by (.+)$/, (voters) => ({ kind: 'elected', voters: toNodes(voters) })],
   [/^refused by (.+)$/, (voters) => ({ kind: 'refused', voters: toNodes(voters) })],
-  [/^\S+ is no member any more$/, () => ({ kind: 'removed' })],
-  [/^\S+ (?:has an empty disk|waits until it is added|waits for a leader|is not a member)/, () => ({ kind: 'empty-disk' })],
-  [/^\d+ of \d+ disks are empty/, () => ({ kind: 'empty-disk' })],
+  [/^(\S+) is no member any more$/, (node) => ({ kind: 'removed', node: toNode(node) })],
+  [/^(\S+) waits until it is added to the cluster$/, (node) => ({ kind: 'awaits-addition', node: toNode(node) })],
+  [/^(\S+) waits for a leader$/, (node) => ({ kind: 'awaits-leader', node: toNode(node) })],
+  [/^(\S+) is not a member of the cluster$/, (node) => ({ kind: 'not-a-member', node: toNode(node) })],
+  [/^(\S+) has an empty disk and is asking the other nodes again$/, (node) => ({ kind: 'asks-again', node: toNode(node) })],
+  [
+    /^(\S+) has an empty disk and waits for (.+) to answer$/,
+    (node, peers) => ({ kind: 'awaits-answers', node: toNode(node), peers: toNodes(peers) }),
+  ],
+  [
+    /^(\S+) has an empty disk and waits until a leader has repaired the log of (.+)$/,
+    (node, peers) => ({ kind: 'awaits-repair', node: toNode(node), peers: toNodes(peers) }),
+  ],
+  [
+    // The advice at the end of this sentence differs between releases.
+    /^\d+ of (\d+) disks are empty \(([^)]+)\)/,
+    (count, empty) => ({ kind: 'majority-empty', empty: toNodes(empty), memberCount: Number(count) }),
+  ],
 ];
 
-const PLAIN_KINDS: ReadonlyMap<string, PlainKind> = new Map(Object.entries(PLAIN_REASONS));
+const PLAIN_KINDS: ReadonlyMap<string, PlainKind> = new Map(
+  Object.entries(PLAIN_SENTENCES).map(([kind, sentence]) => [sentence, kind as PlainKind]),
+);
 
 export function parseElectionReason(sentence: string): ElectionReason {
   const kind = PLAIN_KINDS.get(sentence);

@@ -8,7 +8,7 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
   const { log, timer, term, votedFor, commitIndex } = state;
   const role = state.roleName(handler.role);
   const { votes, peers, transferTo } = handler;
-  const { isHeldBack, reason: waitsFor, awaitedPeers } = state.emptyDisk;
+  const { isHeldBack, waitsFor, awaitedPeers } = state.emptyDisk;
   const { learners, outgoing, voters } = state.shownConfiguration;
   const hasTimer = role !== 'leader' && role !== 'learner' && !isHeldBack;
   const status: RaftStatus = {

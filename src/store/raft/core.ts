@@ -11,6 +11,7 @@
 
 import { assert, assertUnreachable } from '../../base/assert.ts';
 import { asMillis, type LogIndex, type Millis, type NodeId, type Term, type WallClockTime } from '../../base/brand.ts';
+import type { CoreReason } from '../../base/text/election-reason.ts';
 import { createRaftStatus } from './core-status.ts';
 import { dispatchRaftMessage } from './deliver.ts';
 import { mayStandForElection } from './eligibility.ts';
@@ -116,7 +117,7 @@ export class RaftCore {
         if (this.#role instanceof RaftLeader) this.#role.handOver(input.to);
         break;
       case 'campaign':
-        if (this.#mayCampaign()) this.#campaign('pre-vote', 'asked to');
+        if (this.#mayCampaign()) this.#campaign('pre-vote', { kind: 'requested' });
         break;
       default:
         assertUnreachable(input);
@@ -147,7 +148,7 @@ export class RaftCore {
     const isGrantedPreVote = message.type === 'vote-reply' && message.preVote && message.granted;
     // A granted pre-vote names a term that no member has adopted yet, so this node does not adopt it either.
     if (message.term > state.term && !isGrantedPreVote) {
-      this.#follow(message.term, `${message.from} is in term ${message.term}`);
+      this.#follow(message.term, { kind: 'newer-term', peer: message.from, term: message.term });
     }
     if (message.term < state.term) {
       state.verdict = 'older-term';
@@ -159,12 +160,14 @@ export class RaftCore {
     }
     // A message from a leader of the current term tells a candidate that another node won this election (Raft §5.2).
     const isFromLeader = message.type === 'append-request' || message.type === 'install-snapshot';
-    if (isFromLeader && this.#role instanceof RaftCandidate) this.#follow(state.term, `${message.from} leads`);
+    if (isFromLeader && this.#role instanceof RaftCandidate) {
+      this.#follow(state.term, { kind: 'rival-won', leader: message.from });
+    }
     state.verdict = 'other-role';
     dispatchRaftMessage(message, this.#role);
   }
 
-  #follow(term: Term, reason: string): void {
+  #follow(term: Term, reason: CoreReason): void {
     const state = this.#state;
     const changesRole = !(this.#role instanceof RaftFollower);
     if (changesRole) {
@@ -175,13 +178,13 @@ export class RaftCore {
     if (changesRole) state.emitRole('follower', reason);
   }
 
-  #campaign(stage: ElectionStage, reason: string): void {
+  #campaign(stage: ElectionStage, reason: CoreReason): void {
     const state = this.#state;
     state.dropUnstoredEntries();
     // The dropped entries may have been the ones that made this node a voter, or that repaired its log.
     if (!state.mayBeNeededAsLeader || state.lacksVote) {
       state.timer.restart(state.now);
-      this.#follow(state.term, 'its disk has no room for the entries that it needs to lead');
+      this.#follow(state.term, { kind: 'disk-full' });
       return;
     }
     this.#role.leave();
@@ -191,7 +194,7 @@ export class RaftCore {
     candidate.start(reason);
   }
 
-  #lead(reason: string): void {
+  #lead(reason: CoreReason): void {
     const state = this.#state;
     assert(state.votedFor === state.id, 'a leader has voted for itself', () => [state.term, state.votedFor]);
     const leader = new RaftLeader(state);
@@ -234,7 +237,7 @@ export class RaftCore {
 
   /** Why this node, whose disk is empty, does not take part in Raft yet; null if it does. */
   get waitsFor(): string | null {
-    return this.#state.emptyDisk.reason;
+    return this.#state.emptyDisk.waitsFor;
   }
 
   /** What the core did with the message of the last `step`. */
@@ -472,7 +475,7 @@ export class RaftCore {
 
   /** Ends this node's part in elections, because its state has diverged or it has halted. */
   #withdraw(input: Extract<RaftCoreInput, { readonly type: 'state-diverged' | 'halted' }>): void {
-    const reason = input.type === 'halted' ? 'it has stopped serving' : 'its state differs from the majority';
+    const reason: CoreReason = { kind: input.type === 'halted' ? 'halted' : 'diverged' };
     // A halted node sets this flag too, since it prevents both votes and campaigns.
     this.#state.hasDiverged = true;
     if (input.type === 'halted') this.#state.suspectLeader();
@@ -484,7 +487,7 @@ export class RaftCore {
   #stepAside(): void {
     if (!(this.#role instanceof RaftLeader)) return;
     const { durability, electionMs, now, term, timer } = this.#state;
-    this.#follow(term, 'the disks of a majority are full');
+    this.#follow(term, { kind: 'majority-full' });
     // A node that has stored the blocked write would win with its longer log, so it lets the others campaign first.
     if (!durability.lacksRoom) timer.restart(asMillis(now + 2 * electionMs));
   }

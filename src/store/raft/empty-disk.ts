@@ -10,6 +10,7 @@
  * votes only for a candidate whose log `isCovered`. log-repair.ts decides when the repair ends.
  */
 import { asLogIndex, asTerm, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import { type EmptyDiskReason, stringifyElectionReason } from '../../base/text/election-reason.ts';
 import { coveredBy, listLeaving, meetsEveryMajority, newestConfiguration, sortByLog } from './answers.ts';
 import type { Durability } from './durability.ts';
 import type { ElectionTimer } from './election-timer.ts';
@@ -38,7 +39,7 @@ export interface EmptyDiskMemberState {
   adoptTerm(newer: Term): void;
   sendTerm(to: NodeId): void;
   beginRepair(highest: Term): void;
-  emitRole(role: 'follower', reason: string): void;
+  emitRole(role: 'follower', reason: EmptyDiskReason): void;
 }
 
 /** Nodes that the answers name, with their URLs. The node's own configuration may be too old to have them. */
@@ -64,7 +65,7 @@ export class EmptyDisk {
   /** The first answer of the leader of each term. What it proves stays true when that node stops leading. */
   readonly #leaderAnswers = new Map<Term, MemberHello>();
   #contacts = NO_CONTACTS;
-  #lastReason: string | null = null;
+  #lastReportedSentence: string | null = null;
 
   /** `isConfirmed`: the node need not ask the other members, for example because its disk has data. */
   constructor(state: EmptyDiskMemberState, isConfirmed: boolean) {
@@ -129,28 +130,31 @@ export class EmptyDisk {
   }
 
   /** Explains in a sentence why the node does not take part in the cluster yet; null if it does. */
-  get reason(): string | null {
-    if (this.#isConfirmed) return null;
+  get waitsFor(): string | null {
+    return this.#isConfirmed ? null : stringifyElectionReason(this.#findReason());
+  }
+
+  #findReason(): EmptyDiskReason {
     const { hellos, id } = this.#state;
     const configuration = this.#configurationOf(hellos.answers);
     if (!isVoter(configuration, id)) {
-      if (newestConfiguration(hellos.answers) === null) return `${id} waits until it is added to the cluster`;
-      return configuration.learners.includes(id) ? `${id} waits for a leader` : `${id} is not a member of the cluster`;
+      if (newestConfiguration(hellos.answers) === null) return { kind: 'awaits-addition', node: id };
+      return { kind: configuration.learners.includes(id) ? 'awaits-leader' : 'not-a-member', node: id };
     }
+
     const unanswered = this.#unanswered(configuration);
-    if (unanswered.length > 0) return `${id} has an empty disk and waits for ${unanswered.join(', ')} to answer`;
+    if (unanswered.length > 0) return { kind: 'awaits-answers', node: id, peers: unanswered };
+
     const mayDecideSoon = this.#processesWithoutEntries !== null || meetsEveryMajority(configuration, this.#wholeDiskAnswers);
-    if (mayDecideSoon) return `${id} has an empty disk and is asking the other nodes again`;
+    if (mayDecideSoon) return { kind: 'asks-again', node: id };
+
     const members = listMemberIds(configuration);
     const empty = members.filter((member) => member === id || hellos.lastAnswerFrom(member)?.disk === 'empty');
     if (!containsVoterMajority(configuration, new Set(empty))) {
       const repairing = members.filter((member) => hellos.lastAnswerFrom(member)?.disk === 'repairing');
-      return `${id} has an empty disk and waits until a leader has repaired the log of ${repairing.join(', ')}`;
+      return { kind: 'awaits-repair', node: id, peers: repairing };
     }
-    return (
-      `${empty.length} of ${members.length} disks are empty (${empty.join(', ')}): they may have held the only copies of ` +
-      'acknowledged writes. Continue from the remaining data with raftkv-tui recover, or restore a backup; doctor shows the steps'
-    );
+    return { kind: 'majority-empty', empty, memberCount: members.length };
   }
 
   /** Processes a hello from another member, which may decide whether this node may take part. */
@@ -261,9 +265,12 @@ export class EmptyDisk {
   }
 
   #reportReason(): void {
-    const { reason } = this;
-    if (reason === null || reason === this.#lastReason) return;
-    this.#lastReason = reason;
+    if (this.#isConfirmed) return;
+    const reason = this.#findReason();
+    const sentence = stringifyElectionReason(reason);
+    if (sentence === this.#lastReportedSentence) return;
+
+    this.#lastReportedSentence = sentence;
     this.#state.emitRole('follower', reason);
   }
 }

@@ -18,6 +18,7 @@ import {
   type Term,
 } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
+import { type CoreReason, stringifyElectionReason } from '../../base/text/election-reason.ts';
 import { newestConfiguration } from './answers.ts';
 import { Durability } from './durability.ts';
 import { ElectionTimer } from './election-timer.ts';
@@ -40,10 +41,10 @@ import type { MessageVerdict } from './verdict.ts';
 /** Changes of the node's role. A role only requests them, as its last action; the Raft core carries them out. */
 export interface RaftRoleTransitionCallbacks {
   /** Makes this node a follower, and adopts `term` if it is newer. */
-  follow(term: Term, reason: string): void;
+  follow(term: Term, reason: CoreReason): void;
   /** Starts an election. It begins with a pre-vote, except when the leader itself asked for this election. */
-  campaign(stage: 'pre-vote' | 'vote' | 'transfer', reason: string): void;
-  lead(reason: string): void;
+  campaign(stage: 'pre-vote' | 'vote' | 'transfer', reason: CoreReason): void;
+  lead(reason: CoreReason): void;
 }
 
 export class RaftState {
@@ -366,8 +367,14 @@ export class RaftState {
     return since === 0 && this.disk !== 'whole' ? (newestConfiguration(this.hellos.answers) ?? current) : current;
   }
 
-  emitRole(role: Exclude<RaftRole, 'learner'>, reason: string): void {
-    this.outbox.emit({ type: 'role', role: this.roleName(role), term: this.#term, leader: this.leaderHint, reason });
+  emitRole(role: Exclude<RaftRole, 'learner'>, reason: CoreReason): void {
+    this.outbox.emit({
+      type: 'role',
+      role: this.roleName(role),
+      term: this.#term,
+      leader: this.leaderHint,
+      reason: stringifyElectionReason(reason),
+    });
   }
 
   append(entry: LogEntry): void {

@@ -1,6 +1,76 @@
-import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { formatElectionReason, parseElectionReason } from '../../../src/base/text/election-reason.ts';
+import { asNodeId } from '../../../src/base/brand.ts';
+import {
+  type CoreReason,
+  formatElectionReason,
+  parseElectionReason,
+  stringifyElectionReason,
+} from '../../../src/base/text/election-reason.ts';
+
+const node = asNodeId('n1');
+const peer = asNodeId('db-3_east');
+const nodes = [asNodeId('n2'), peer];
+
+/** The type demands one row for each kind. Releases have fixed these sentences, so none of them may change. */
+const RELEASED: { readonly [Kind in CoreReason['kind']]: readonly [CoreReason & { kind: Kind }, string] } = {
+  requested: [{ kind: 'requested' }, 'asked to'],
+  'only-voter': [{ kind: 'only-voter' }, 'alone in the cluster'],
+  'no-leader': [{ kind: 'no-leader' }, 'no leader in sight'],
+  'pre-vote-timeout': [{ kind: 'pre-vote-timeout' }, 'too few answered the pre-vote'],
+  'vote-timeout': [{ kind: 'vote-timeout' }, 'nobody won the election'],
+  'entries-missing': [{ kind: 'entries-missing' }, 'the log misses entries'],
+  'disk-stalled': [{ kind: 'disk-stalled' }, 'the disk is stuck'],
+  'disk-full': [{ kind: 'disk-full' }, 'its disk has no room for the entries that it needs to lead'],
+  'majority-full': [{ kind: 'majority-full' }, 'the disks of a majority are full'],
+  'bound-by-lease': [{ kind: 'bound-by-lease' }, 'a lease may rest on its vote'],
+  'rival-members': [{ kind: 'rival-members' }, 'members that count other voters may elect another leader'],
+  'larger-cluster': [{ kind: 'larger-cluster' }, 'another node counts this one as a member of a larger cluster'],
+  halted: [{ kind: 'halted' }, 'it has stopped serving'],
+  diverged: [{ kind: 'diverged' }, 'its state differs from the majority'],
+  'connection-closed': [{ kind: 'connection-closed', leader: node }, 'the connection to n1 closed'],
+  'leader-gone': [{ kind: 'leader-gone', leader: node }, 'n1 seems to be gone'],
+  transfer: [{ kind: 'transfer', leader: node }, 'n1 hands over'],
+  'rival-won': [{ kind: 'rival-won', leader: node }, 'n1 leads'],
+  'leader-heard': [{ kind: 'leader-heard', leader: node, term: 12 }, 'n1 leads term 12'],
+  'leader-silent': [{ kind: 'leader-silent', leader: node, silenceMs: 700 }, 'no word from n1 for 700 ms'],
+  'majority-silent': [{ kind: 'majority-silent', silenceMs: 62.5 }, 'no majority heard for 62.5 ms'],
+  'disk-silent': [{ kind: 'disk-silent', silenceMs: 1_000 }, 'the disk has not answered for 1000 ms'],
+  'newer-term': [{ kind: 'newer-term', peer, term: 12 }, 'db-3_east is in term 12'],
+  'newer-candidate': [{ kind: 'newer-candidate', peer, term: 12 }, 'db-3_east campaigns in term 12'],
+  'pre-vote-won': [{ kind: 'pre-vote-won', voters: nodes }, 'encouraged by n2, db-3_east'],
+  elected: [{ kind: 'elected', voters: [node] }, 'elected by n1'],
+  refused: [{ kind: 'refused', voters: nodes }, 'refused by n2, db-3_east'],
+  removed: [{ kind: 'removed', node }, 'n1 is no member any more'],
+  'awaits-addition': [{ kind: 'awaits-addition', node }, 'n1 waits until it is added to the cluster'],
+  'awaits-leader': [{ kind: 'awaits-leader', node }, 'n1 waits for a leader'],
+  'not-a-member': [{ kind: 'not-a-member', node }, 'n1 is not a member of the cluster'],
+  'asks-again': [{ kind: 'asks-again', node }, 'n1 has an empty disk and is asking the other nodes again'],
+  'awaits-answers': [
+    { kind: 'awaits-answers', node, peers: nodes },
+    'n1 has an empty disk and waits for n2, db-3_east to answer',
+  ],
+  'awaits-repair': [
+    { kind: 'awaits-repair', node, peers: nodes },
+    'n1 has an empty disk and waits until a leader has repaired the log of n2, db-3_east',
+  ],
+  'majority-empty': [
+    { kind: 'majority-empty', empty: nodes, memberCount: 3 },
+    '2 of 3 disks are empty (n2, db-3_east): they may have held the only copies of acknowledged writes. ' +
+      'Continue from the remaining data with raftkv-tui recover, or restore a backup; doctor shows the steps',
+  ],
+};
+
+it.each(Object.values<readonly [CoreReason, string]>(RELEASED))(
+  'writes %j as released, and parses it back',
+  (reason, sentence) => {
+    expect(stringifyElectionReason(reason)).toBe(sentence);
+    expect(parseElectionReason(sentence)).toEqual(reason);
+  },
+);
+
+it.each(['constructor', '', 'n1 leads the way'])('parses "%s" as unknown', (sentence) => {
+  expect(parseElectionReason(sentence)).toEqual({ kind: 'unknown' });
+});
 
 it.each([
   ['encouraged by n2, n3', 'pre-votes: n2, n3'],
@@ -11,42 +81,4 @@ it.each([
   ['a reason of a later release', 'a reason of a later release'],
 ])('shows "%s" of n4', (reported, shown) => {
   expect(formatElectionReason(reported, 'n4')).toBe(shown);
-});
-
-it.each([
-  ['no word from n1 for 700 ms', { kind: 'leader-silent', leader: 'n1', silenceMs: 700 }],
-  ['refused by n2, db-3.example', { kind: 'refused', voters: ['n2', 'db-3.example'] }],
-  ['n5 campaigns in term 12', { kind: 'newer-candidate', peer: 'n5', term: 12 }],
-  ['constructor', { kind: 'unknown' }],
-])('parses "%s"', (sentence, reason) => {
-  expect(parseElectionReason(sentence)).toEqual(reason);
-});
-
-/** The calls that take a reason, and the code that computes one for them. */
-const REASON_SOURCES = [
-  /(?:become\.|this\.#)(?:follow|campaign|lead)\([^;]*;/g,
-  /\.emitRole\([^;]*;/g,
-  /const reason = [^;]*;/g,
-  /^function (?:describeMissingLeader|explainGivingUp)\(.*?^}/gms,
-  /^ {2}get reason\(\).*?^ {2}}/gms,
-];
-
-/** Reads the sentences from the source of the core. Each name and number in them becomes 7. */
-function listCoreReasons(): readonly string[] {
-  const source = globSync(`${import.meta.dirname}/../../../src/store/raft/**/*.ts`)
-    .map((path) => readFileSync(path, 'utf8'))
-    .join('\n')
-    .replace(/\$\{[^}]*\}/g, '7')
-    .replaceAll('`', "'")
-    .replace(/' \+\s+'/g, '');
-  const code = REASON_SOURCES.flatMap((pattern) => source.match(pattern) ?? []);
-  const literals = code.flatMap((each) => each.match(/'[^']*'/g) ?? []);
-  return literals.map((literal) => literal.slice(1, -1)).filter((text) => text.includes(' '));
-}
-
-it('has a type for every reason that the Raft core can give', () => {
-  const sentences = listCoreReasons();
-  expect(sentences.filter((sentence) => parseElectionReason(sentence).kind === 'unknown')).toEqual([]);
-  // All kinds occur, so the search has not missed a part of the core.
-  expect(new Set(sentences.map((sentence) => parseElectionReason(sentence).kind)).size).toBe(28);
 });

@@ -241,8 +241,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
       },
       {
         file: 'store/raft/roles/candidate.ts',
-        find: "state.become.campaign('pre-vote', this.role",
-        replace: "state.become.campaign('vote', this.role",
+        find: "state.become.campaign('pre-vote', { kind: this.role",
+        replace: "state.become.campaign('vote', { kind: this.role",
       },
     ],
     caught: {

@@ -8,6 +8,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
+import { type CoreReason, stringifyElectionReason } from '../../../base/text/election-reason.ts';
 import { mayStandForElection } from '../eligibility.ts';
 import type { VoteReply, VoteRequest } from '../messages.ts';
 import { tallyVotes } from '../quorum.ts';
@@ -39,7 +40,7 @@ export class RaftCandidate extends RaftRoleHandler {
   }
 
   /** Starts the election: asks all voters for their votes. Call it only after the Raft core has taken this role. */
-  start(reason: string): void {
+  start(reason: CoreReason): void {
     const state = this.#state;
     assert(state.mayBeNeededAsLeader && !state.lacksVote, 'only nodes that may vote campaign');
     assert(this.#stage !== 'vote' || state.boundMs === 0, 'no node votes while a lease depends on its vote', () => state.boundMs);
@@ -51,7 +52,7 @@ export class RaftCandidate extends RaftRoleHandler {
     }
     const preVote = this.role === 'pre-candidate';
     const voteTerm = preVote ? nextTerm(state.term) : state.term;
-    state.outbox.emit({ type: 'election', term: voteTerm, preVote, reason });
+    state.outbox.emit({ type: 'election', term: voteTerm, preVote, reason: stringifyElectionReason(reason) });
     state.emitRole(this.role, reason);
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
@@ -85,7 +86,7 @@ export class RaftCandidate extends RaftRoleHandler {
       state.become.follow(state.term, explainGivingUp(state));
       return;
     }
-    state.become.campaign('pre-vote', this.role === 'candidate' ? 'nobody won the election' : 'too few answered the pre-vote');
+    state.become.campaign('pre-vote', { kind: this.role === 'candidate' ? 'vote-timeout' : 'pre-vote-timeout' });
   }
 
   override onVoteReply(reply: VoteReply): void {
@@ -110,16 +111,16 @@ export class RaftCandidate extends RaftRoleHandler {
     const { become, lacksVote, membership, term } = this.#state;
     (granted ? this.#granted : this.#refused).add(voter);
     const result = tallyVotes(membership.current, this.#granted, this.#refused);
-    const voters = [...this.#granted].join(', ');
+    const voters = [...this.#granted];
     this.#state.verdict = result === 'won' || result === 'lost' ? result : 'counted';
-    if (result === 'lost') become.follow(term, `refused by ${[...this.#refused].join(', ')}`);
-    else if (result === 'won' && this.role === 'candidate') become.lead(`elected by ${voters}`);
-    else if (result === 'won' && lacksVote) become.follow(term, 'the log misses entries');
-    else if (result === 'won') become.campaign('vote', `encouraged by ${voters}`);
+    if (result === 'lost') become.follow(term, { kind: 'refused', voters: [...this.#refused] });
+    else if (result === 'won' && this.role === 'candidate') become.lead({ kind: 'elected', voters });
+    else if (result === 'won' && lacksVote) become.follow(term, { kind: 'entries-missing' });
+    else if (result === 'won') become.campaign('vote', { kind: 'pre-vote-won', voters });
   }
 }
 
-function explainGivingUp({ hasRival, storageStalled }: RaftState): string {
-  if (storageStalled) return 'the disk is stuck';
-  return hasRival ? 'members that count other voters may elect another leader' : 'a lease may rest on its vote';
+function explainGivingUp({ hasRival, storageStalled }: RaftState): CoreReason {
+  if (storageStalled) return { kind: 'disk-stalled' };
+  return { kind: hasRival ? 'rival-members' : 'bound-by-lease' };
 }

@@ -7,6 +7,7 @@
  * entries waits for the disk. `tick` starts a pre-vote when the election timer has expired.
  */
 import { asLogIndex, asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
+import type { CoreReason } from '../../../base/text/election-reason.ts';
 import { isFitToLead, mayStandForElection } from '../eligibility.ts';
 import type { AppendRequest, InstallSnapshot, ReadIndexReply, ReadIndexTicket, TimeoutNow } from '../messages.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
@@ -81,7 +82,7 @@ export class RaftFollower extends RaftRoleHandler {
     if (peer !== state.leaderHint) return;
     state.suspectLeader();
     state.timer.hurry(state.now, state.boundMs);
-    state.emitRole('follower', `the connection to ${peer} closed`);
+    state.emitRole('follower', { kind: 'connection-closed', leader: peer });
   }
 
   override onTimeoutNow(message: TimeoutNow): void {
@@ -90,7 +91,7 @@ export class RaftFollower extends RaftRoleHandler {
     // A leader that transfers its leadership has given up its lease, so this node may vote although it promised to withhold its
     // vote.
     if (message.from !== state.leader || !isFitToLead(state)) return;
-    state.become.campaign('transfer', `${message.from} hands over`);
+    state.become.campaign('transfer', { kind: 'transfer', leader: message.from });
     state.verdict = 'accepted';
   }
 
@@ -166,7 +167,7 @@ export class RaftFollower extends RaftRoleHandler {
     state.acknowledgeLeader(leader);
     state.isNeededLearner = false;
     state.timer.restart(state.now);
-    if (isNew) state.emitRole('follower', `${leader} leads term ${state.term}`);
+    if (isNew) state.emitRole('follower', { kind: 'leader-heard', leader, term: state.term });
   }
 
   #contradictsCommitted({ previous, entries }: AppendRequest): boolean {
@@ -252,9 +253,9 @@ export class RaftFollower extends RaftRoleHandler {
   }
 }
 
-function describeMissingLeader(state: RaftState): string {
-  if (state.isAlone) return 'alone in the cluster';
-  if (state.leader === null) return 'no leader in sight';
-  if (state.leaderHint === null) return `${state.leader} seems to be gone`;
-  return `no word from ${state.leader} for ${Math.round(state.quietMs)} ms`;
+function describeMissingLeader(state: RaftState): CoreReason {
+  if (state.isAlone) return { kind: 'only-voter' };
+  if (state.leader === null) return { kind: 'no-leader' };
+  if (state.leaderHint === null) return { kind: 'leader-gone', leader: state.leader };
+  return { kind: 'leader-silent', leader: state.leader, silenceMs: Math.round(state.quietMs) };
 }

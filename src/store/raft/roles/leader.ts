@@ -187,15 +187,15 @@ export class RaftLeader extends RaftRoleHandler {
     const state = this.#state;
     const { now, electionMs, become, term } = state;
     if (state.storageStalled) {
-      become.follow(term, `the disk has not answered for ${2 * electionMs} ms`);
+      become.follow(term, { kind: 'disk-silent', silenceMs: 2 * electionMs });
       return;
     }
     if (state.isAlone && state.hasRival) {
-      become.follow(term, 'another node counts this one as a member of a larger cluster');
+      become.follow(term, { kind: 'larger-cluster' });
       return;
     }
     if (now >= this.#quorumCheckAt && !this.#hearsQuorum()) {
-      become.follow(term, `no majority heard for ${electionMs} ms`);
+      become.follow(term, { kind: 'majority-silent', silenceMs: electionMs });
       return;
     }
     this.#transfer.tick();
@@ -271,7 +271,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#reads.onSent();
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
-    if (this.#hasLeft) this.#state.become.follow(this.#state.term, `${this.#state.id} is no member any more`);
+    if (this.#hasLeft) this.#state.become.follow(this.#state.term, { kind: 'removed', node: this.#state.id });
   }
 
   override leave(): void {

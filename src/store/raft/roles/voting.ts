@@ -17,7 +17,7 @@ export function answerVoteRequest(state: RaftState, request: VoteRequest): void 
   // While its leader is alive, a follower does not even adopt the candidate's term: otherwise one bad link could depose leader
   // after leader.
   if (!request.preVote && request.term > state.term && !isBoundToLeader) {
-    state.become.follow(request.term, `${request.from} campaigns in term ${request.term}`);
+    state.become.follow(request.term, { kind: 'newer-candidate', peer: request.from, term: request.term });
   }
   // A leader keeps the log entries for which the disk has no space: only its successor replaces what it has proposed.
   if (!isBoundToLeader && state.leader !== state.id) state.dropUnstoredEntries();
