@@ -7,6 +7,9 @@ on:
 permissions:
   contents: read
 
+# Two runs for one tag must not mix their files in one draft.
+concurrency: release-${{ github.ref }}
+
 jobs:
   build:
     runs-on: ubuntu-24.04
@@ -42,20 +45,23 @@ jobs:
             npm run executable -- "out/raftkv-tui-$platform" "$platform"
           done
           test "v$(out/raftkv-tui-linux-x64 --version)" = "$GITHUB_REF_NAME"
-      - name: Compress them, and add the licences and the checksums
+      - name: Pack the tarball
+        run: npm run package -- out
+      - name: Compress the executables, and add the licences and the checksums
         run: |
           cd out
           ./raftkv-tui-linux-x64 unpack "$RUNNER_TEMP/package"
           cp "$RUNNER_TEMP"/package/{LICENSE,LICENSE-node.txt,dist/NOTICES.txt} .
           xz raftkv-tui-linux-x64 raftkv-tui-linux-arm64
-          sha256sum -- *.xz >SHA256SUMS
+          sha256sum -- *.xz *.tgz >SHA256SUMS
       - uses: actions/upload-artifact@v7
         with:
-          name: executables
+          name: release-files
           path: out
+          overwrite: true
 
   # This is the only job that may write, and it runs no code of any package.
-  attach:
+  publish:
     needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 10
@@ -64,12 +70,32 @@ jobs:
     steps:
       - uses: actions/download-artifact@v8
         with:
-          name: executables
-      - name: Attach the files to the release
+          name: release-files
+      - name: Attach the files, and then publish the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          gh release view "$GITHUB_REF_NAME" >/dev/null ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'CHANGELOG.md lists the changes.'
-          gh release upload "$GITHUB_REF_NAME" ./*
+          tag=$GITHUB_REF_NAME
+
+          # An immutable release accepts files only while it is a draft. An existing draft keeps its notes.
+          gh release view "$tag" >/dev/null ||
+            gh release create "$tag" --draft --verify-tag --notes 'CHANGELOG.md lists the changes.'
+          state=$(gh release view "$tag" --json isDraft --jq 'if .isDraft then "draft" else "published" end')
+
+          if [ "$state" != published ]; then
+            # This replaces the files of an interrupted run, so that all files match SHA256SUMS.
+            gh release upload "$tag" --clobber ./*
+            gh release edit "$tag" --draft=false
+            exit
+          fi
+
+          # Users may have downloaded the files of a published release, so they are never replaced.
+          attached=$(gh release view "$tag" --json assets --jq '.assets[].name')
+          missing=$(comm -23 <(printf '%s\n' * | sort) <(sort <<<"$attached"))
+          if [ -z "$missing" ]; then
+            echo "$tag is already published with all its files."
+          elif ! gh release upload "$tag" ./*; then
+            echo "::error::$tag is published without ${missing//$'\n'/, }, and the upload failed. If the release is immutable, release a new version. Otherwise delete its files, and run this job again."
+            exit 1
+          fi
