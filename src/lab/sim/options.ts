@@ -34,6 +34,7 @@ import type { MillisecondRange } from './machine/disk.ts';
 import { type Distances, describeDistances, drawDistances } from './machine/distances.ts';
 import { createSimNodeIds } from './machine/node-settings.ts';
 
+/** `simulate --json` prints these options, so releases have fixed their names. */
 export interface SimOptions {
   readonly seed: number;
   readonly nodes: number;
