@@ -30,7 +30,7 @@ export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOp
 }
 
 export interface RetryUnknownOptions extends CallOptions {
-  /** For the shell, whose user means the latest write. */
+  /** Retries the newest of several writes with an unknown outcome, and drops the others. The shell sets it. */
   readonly takesNewest?: boolean;
 }
 

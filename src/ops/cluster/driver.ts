@@ -39,7 +39,7 @@ export interface DatabaseSize {
 export type EtcdMemberAlarm = 'no-space' | 'corrupt';
 
 export interface EtcdAlarm {
-  /** Hexadecimal. */
+  /** The member's id, in hexadecimal. */
   readonly memberId: string;
   readonly alarm: EtcdMemberAlarm;
 }
@@ -59,14 +59,14 @@ export interface EtcdDatabasesStatus {
 
 export interface SnapshotPart {
   readonly node: string;
-  /** The node has no leader, so others may have newer data. */
+  /** Whether the node has no leader, so that other nodes may have newer data. */
   readonly mayBeStale: boolean;
   readonly bytes: Buffer;
   readonly remainingBytes: number;
 }
 
 export interface UsageOptions {
-  /** Asks for sizes even if the engine must read all values for them. */
+  /** Whether the caller needs sizes even if the engine must read all values for them. */
   readonly needsBytes?: boolean;
   /** The characters that end a prefix, where the engine has a choice. */
   readonly separators?: string;
@@ -76,7 +76,7 @@ export interface UsageOptions {
 export interface StatusPollingLoad {
   /** Requests per second that this program sends to one node: the highest rate of all nodes. */
   readonly requestsPerSecond: number;
-  /** True: nodes respond slowly, so this program polls their status less often. */
+  /** Whether nodes respond slowly, so that this program polls their status less often. */
   readonly isSlowedDown: boolean;
 }
 
@@ -84,7 +84,7 @@ export interface StatusPollingLoad {
 export interface NodeRoute {
   /** The node that relays the connection, or that has reported why it failed. */
   readonly via: string;
-  /** That node runs a release that does not relay. */
+  /** Whether the node `via` runs a release that does not relay. */
   readonly isUnsupported?: boolean | undefined;
   /** Why the node's own address does not work from here, although the user has named it. */
   readonly directFailure?: string | undefined;
@@ -93,28 +93,28 @@ export interface NodeRoute {
 /** A node as this program sees it. `status` is its latest response, which is kept when the node is gone. */
 export interface ObservedNode {
   readonly id: NodeId;
-  /** Other names that select the node in commands. For etcd, first the member's full name, then its id. */
+  /** Other names that select the node in commands. An etcd member has its full name first, and then its id. */
   readonly names?: readonly string[] | undefined;
   readonly url: string;
   readonly pid: number | null;
   readonly state: NodeProcessState;
-  /** The node was stopped by a command, so it is expected to be down. */
+  /** Whether a command has stopped the node, so that it is expected to be down. */
   readonly isStopped?: boolean;
   readonly status: MemberStatus | null;
   /** When the newest data from the node arrived, as `performance.now()`; null if there never was any. */
   readonly seenAt: number | null;
-  /** Only in a past moment: the node's victory is newer than its last status, so no commit of its term is known. */
+  /** Whether the node of a past moment won an election after its last status. No commit of its term is known then. */
   readonly hasJustWon?: true;
   /** Size of the node's database file; absent if the database engine has none. */
   readonly database?: DatabaseSize | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
-  /** Why the node does not respond, as a clause of a sentence. Not set if its process shows the reason. */
+  /** Why the node does not respond, as a clause of a sentence; absent if its process shows the reason. */
   readonly silence?: string | undefined;
   /** Why this program cannot tell whether the node runs or serves, as a clause. The node then counts as neither up nor down. */
   readonly unknown?: string | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
-  /** Absent if the node is asked directly. */
+  /** How this program reaches the node; absent if it asks the node directly. */
   readonly route?: NodeRoute | undefined;
   /** What this program has found at the node's address, while its connections fail. */
   readonly answer?: AddressAnswer | undefined;
@@ -126,9 +126,9 @@ export interface ClusterAudit {
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
   /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
   readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
-  /** From each running node since release 0.6.0, and from this program for a node on this machine that does not answer. */
+  /** The checks that running nodes report, since release 0.6.0. This program checks a silent node on this machine itself. */
   readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
-  /** The members' host names, as this machine resolves them. Absent for a local cluster. */
+  /** The members' host names, as this machine resolves them; absent for a local cluster. */
   readonly names?: readonly ResolvedName[] | undefined;
   /** The nodes at the given URLs that have halted because their cluster was replaced. They need not be members. */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
@@ -136,7 +136,7 @@ export interface ClusterAudit {
   readonly hasSavedMemory?: boolean;
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
-  /** The settings that the operator's folder expects. `adopted`: the settings that its next update takes from the nodes. */
+  /** The settings that the operator's folder expects. `adopted` names those that its next update takes from the nodes. */
   readonly folder?: {
     readonly settings: ClusterSettings;
     readonly adopted: readonly (keyof ClusterSettings)[];
@@ -191,13 +191,13 @@ export interface ActiveFault extends StoredFault {
   readonly hits?: readonly string[];
 }
 
-/** `start`: the first start of a new member. `freeze`: a pause from outside, which this program has seen. */
+/** `start` is the first start of a new member. `freeze` is a pause from outside, which this program has seen. */
 export type BriefFaultVerb = 'stall' | 'rot' | 'restart' | 'start' | 'freeze';
 
 /** A fault that was healed, or one that needs no healing. `until` is its end, which is in the future during a stall. */
 export interface EndedFault extends ActiveFault {
   readonly until: number;
-  /** Set if it was never active. Files do not store it, since released programs refuse unknown fields. */
+  /** The verb of a fault that was never active. Files do not store it, since released programs refuse unknown fields. */
   readonly verb?: BriefFaultVerb;
 }
 
@@ -219,15 +219,15 @@ export interface ClusterStatus {
   readonly leader: NodeId | null;
   readonly term: Term;
   readonly faults: readonly ActiveFault[];
-  /** The latest ones, oldest first. Their symptoms may outlast them. */
+  /** The latest faults that have ended, oldest first. Their symptoms may outlast them. */
   readonly endedFaults?: readonly EndedFault[];
   /** The election timeout with which this program has started nodes that do not report theirs. */
   readonly electionMs?: number | undefined;
   readonly polling?: StatusPollingLoad | undefined;
   readonly databases?: EtcdDatabasesStatus | undefined;
-  /** Another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
+  /** Whether another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
   readonly isReplaced?: boolean;
-  /** The user has turned off the verification of the nodes' certificates. */
+  /** Whether the user has turned off the verification of the nodes' certificates. */
   readonly isUnverified?: boolean;
 }
 
@@ -236,7 +236,7 @@ export interface InvariantCheckResult extends ClusterInvariantDescription {
   readonly state: 'holds' | 'broken' | 'not-yet';
   readonly checked: number;
   readonly lastAt: WallClockTime | null;
-  /** The first violation, if any. May contain characters from peers: escape it before drawing. */
+  /** The first violation, if any. It may contain characters from peers: escape it before drawing. */
   readonly detail: string | null;
 }
 
@@ -260,7 +260,7 @@ export interface LinearizabilityStatus {
   /** Number of this program's operations with an unknown outcome, for example since the response was lost. */
   readonly unknown: number;
   readonly lastAt: WallClockTime | null;
-  /** Describes the linearizability violation in one sentence; null if there is none. Contains unescaped keys and values. */
+  /** Describes the linearizability violation in one sentence; null if there is none. Its keys and values are not escaped. */
   readonly detail: string | null;
   /** A report on the operations that violate linearizability, for drawing; null if there are none. */
   readonly culprit: LinearizabilityReport | null;
@@ -364,9 +364,9 @@ export interface ActionGroups extends Record<FaultGroup, FaultAction | RepairAct
 type FaultGroup = 'process-faults' | 'link-faults' | 'client-faults' | 'node-faults' | 'power-loss';
 export type ActionGroup = keyof ActionGroups;
 
-/** For actions that may take minutes. Others ignore them. */
+/** Options for actions that may take minutes. Other actions ignore them. */
 export interface ActionOptions {
-  /** Stops waiting. The error then says what was done. */
+  /** An abort ends the wait for the action. The error then says what was done. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (line: string) => void;
 }
@@ -381,7 +381,7 @@ export interface SavedCopy {
 /** The outcome of saving the nodes that have their data only in memory. */
 export interface LastCopies {
   readonly saved: readonly SavedCopy[];
-  /** They name the files. */
+  /** Sentences that name the saved files. */
   readonly notes: readonly string[];
   /** One sentence for each node that could not be asked or saved. */
   readonly failures: readonly string[];
@@ -407,7 +407,7 @@ export interface KeyStorageUsageByPrefix {
   readonly rows: readonly {
     readonly prefix: string;
     readonly keys: number;
-    /** Null if the engine would have to read all values to compute it. */
+    /** The size of the prefix's data; null if the engine would have to read all values to compute it. */
     readonly bytes: number | null;
     readonly writes: number;
     readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
@@ -423,11 +423,11 @@ export interface ListedClient extends ClientSummary {
 }
 
 export interface ClientList {
-  /** Sorted by name, then by node. */
+  /** The clients, sorted by name and then by node. */
   readonly clients: readonly ListedClient[];
   /** The nodes whose clients are missing. `reason` is a clause: `it is paused`. */
   readonly unlisted: readonly { readonly node: NodeId; readonly reason: string }[];
-  /** All leases of the cluster, including those whose client no node knows. Absent if no node reports the number. */
+  /** All leases of the cluster, including those whose client no node knows; absent if no node reports the number. */
   readonly leases?: number | undefined;
 }
 
@@ -458,7 +458,7 @@ export interface DriverChecks {
 
 /** The faults that an engine cannot have. Both functions return the reason, or null if the fault works. */
 export interface FaultLimits {
-  /** Links can be cut or delayed, but single messages cannot be dropped or duplicated. */
+  /** Whether links are streams, which can be cut or delayed, but cannot drop or duplicate single messages. */
   readonly hasStreamLinks: boolean;
   explainKind(name: string): string | null;
   explainAction(action: ClusterAction): string | null;
@@ -466,17 +466,17 @@ export interface FaultLimits {
 
 /** How an engine's data and names differ from this store's. */
 export interface Dialect {
-  /** See client/lease-id.ts. */
+  /** Whether the ids of leases are written in hexadecimal (client/lease-id.ts). */
   readonly hasHexLeaseIds?: boolean;
-  /** A key is any sequence of bytes, and this store's limits on sizes do not apply. */
+  /** Whether a key is any sequence of bytes. This store's limits on sizes then do not apply. */
   readonly hasByteKeys?: boolean;
-  /** The history has no limit: it keeps every revision until it is compacted. */
+  /** Whether the history has no limit, and keeps every revision until it is compacted. */
   readonly keepsWholeHistory?: boolean;
-  /** A member may have any name, such as that of its host. */
+  /** Whether a member may have any name, such as that of its host. */
   readonly hasFreeMemberNames?: boolean;
-  /** The values of typed commands stay out of events and recordings. */
+  /** Whether the values of typed commands stay out of events and recordings. */
   readonly hidesValues?: boolean;
-  /** A member whose data is moved away cannot rejoin, so `refill` has no manual steps to offer either. */
+  /** Whether a member cannot rejoin once its data is moved away. `refill` then has no manual steps to offer either. */
   readonly cannotRefill?: boolean;
 }
 
@@ -489,7 +489,7 @@ export interface ReplayQuery {
 /** Passes the changes of these revisions to `onChange`, oldest first. Resolves with false if the newest ones have not arrived. */
 export type Replay = (query: ReplayQuery, options: ReadOptions, onChange: (event: PutOrDeleteEvent) => void) => Promise<boolean>;
 
-/** For an engine that has its own snapshot file. `backup` cannot read a single node of it. */
+/** Access to the snapshot file of an engine that has its own format. `backup` cannot read a single node of such an engine. */
 export interface EngineSnapshots {
   readonly engineName: string;
   /** Tells the user of `backup` how to load the file, and what a snapshot would add. */
@@ -510,19 +510,19 @@ export interface ClusterDriver {
   readonly poll?: () => Promise<void>;
   /** Calls `listener` with each past event of the cluster in order, then with each new one. */
   readonly onEvent: (listener: (event: ClusterEvent) => void) => () => void;
-  /** Rejects with the reason if the action is in none of `actionGroups`. */
+  /** Executes an action. Rejects with the reason if the action is in none of `actionGroups`. */
   readonly act: (action: ClusterAction, options?: ActionOptions) => Promise<ClusterActionResult>;
   /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */
   readonly close: () => Promise<void>;
 
-  /** The keys as one node serves them: it forwards no request, and none is retried. Absent if members always forward. */
+  /** The keys as one node serves them: it forwards no request, and none is retried. It is absent if members always forward. */
   readonly kvAt?: ((node: NodeId) => KvClient) | undefined;
   /** The groups that `act` has a handler for. */
   readonly actionGroups?: readonly ActionGroup[];
   readonly faultLimits?: FaultLimits | undefined;
   /** Whether a user's command that changes keys, members, the leader or the databases shows its effect and asks first. */
   readonly confirmsChanges?: boolean;
-  /** The switch for read-only use, which the gate of the commands consults. Absent if changes are always allowed. */
+  /** The switch for read-only use, which the gate of the commands consults; absent if changes are always allowed. */
   readonly gate?: WriteProtection;
   readonly dialect?: Dialect;
   /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */
@@ -536,12 +536,12 @@ export interface ClusterDriver {
   readonly tapMessages?: (node: NodeId, tap: TraceTap) => () => void;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. */
   readonly usage?: (prefix: string, options?: UsageOptions) => Promise<KeyStorageUsageByPrefix>;
-  /** For an engine whose watches do not report their progress. */
+  /** Reads past changes of keys. Only an engine whose watches do not report their progress needs it. */
   readonly replay?: Replay;
   readonly clients?: () => Promise<ClientList>;
   /** Asks each node that answers for its credentials, with the admin token. */
   readonly audit?: (timeoutMs: number) => Promise<ClusterAudit>;
-  /** Compares the data of the running nodes, and puts the result into the status. Absent if the nodes do this themselves. */
+  /** Compares the data of the running nodes, and puts the result into the status. It is absent if the nodes compare it. */
   readonly compareData?: (signal: AbortSignal) => Promise<void>;
   readonly snapshots?: EngineSnapshots;
   /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
@@ -552,7 +552,7 @@ export interface ClusterDriver {
   readonly saveLastCopies?: ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>) | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;
-  /** Present if the user controls the cluster's time. */
+  /** The debugger of a cluster whose time the user controls. */
   readonly debugger?: ClusterDebugger;
 }
 

@@ -62,39 +62,39 @@ export interface CommandContext {
   /** The node under the cursor in the full-screen console; null if there is none. */
   readonly cursor: NodeId | null;
   readonly signal: AbortSignal;
-  /** Prints a partial result, and resolves when more can be written. Absent where partial results are not shown. */
+  /** Prints a partial result, and resolves when more can be written. It is absent where partial results are not shown. */
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
-  /** Shows `lines` and asks the user whether the command may continue. Absent without a terminal. */
+  /** Shows `lines` and asks the user whether the command may continue. It is absent without a terminal. */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
-  /** Asks whether to stop a node whose memory could not be saved. Absent in a script, and with --yes. */
+  /** Asks whether to stop a node whose memory could not be saved. It is absent in a script, and with --yes. */
   readonly confirmUnsaved?: (question: ActionConsequence) => Promise<boolean>;
-  /** Where the command was typed. Absent: `shell`, whose lines scripts and scenarios use too. */
+  /** Where the command was typed. The default is `shell`, since scripts and scenarios use the shell's lines too. */
   readonly surface?: CommandSurface;
   /** The flags with which the user selected the cluster, for advised lines. */
   readonly clusterFlags?: TypedFlags;
   /** All commands, for advised lines. */
   readonly commands?: readonly CommandSpec[];
-  /** A person reads the results, so they may have advice, and another form than scripts rely on. */
+  /** Whether a person reads the results. They may then include advice, and differ from the form that scripts rely on. */
   readonly isInteractive?: boolean;
   /** The changes that a bare `revert` takes back. The shell or console updates it from each result. */
   readonly journal?: Journal;
-  /** Present in an interactive shell. */
+  /** The editor for values. Only an interactive shell has one. */
   readonly editor?: ValueEditor;
   readonly lastFailure?: LastFailure | null;
   /**
    * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
-   * In a simulated cluster, its virtual time. Absent for the present.
+   * A simulated cluster uses its virtual time here. The field is absent while the console shows the present.
    */
   readonly wall?: number;
-  /** Absent if commands may change the cluster. */
+  /** Why commands must not change the cluster; absent if they may. */
   readonly readOnlyReason?: string;
   /** Functions of the full-screen console that the command can call; absent elsewhere. */
   readonly console?: ConsoleControls;
-  /** The output format of command results, chosen for the session. Absent: `simple`. */
+  /** The output format of command results, chosen for the session. The default is `simple`. */
   readonly output?: OutputFormatSetting;
   /**
    * Runs an external program on this terminal with additional environment variables, and ends it when `signal` aborts. Resolves
-   * with its exit code. Absent where no program can be run.
+   * with its exit code. It is absent where no program can be run.
    */
   readonly runExternalProgram?: (command: readonly string[], options: ExternalProgramOptions) => Promise<number>;
 }
@@ -120,7 +120,7 @@ export interface CommandResultTable {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** In the order in which the theme key cycles through them. `auto` follows the terminal's background. */
+/** The themes, in the order in which the theme key cycles through them. `auto` follows the terminal's background. */
 export const THEME_NAMES = ['auto', 'dark', 'light', '16', 'colour-blind', 'mono'] as const;
 export type ThemeName = (typeof THEME_NAMES)[number];
 
@@ -167,10 +167,10 @@ export interface CommandResult extends JournalUpdate {
 
 /** A change to keys that was planned, so that the user can see it first. */
 export interface CommandReview {
-  /** Says what the call would do. Null if there is nothing to confirm. */
+  /** The description of what the call would do; null if there is nothing to confirm. */
   readonly text: string | null;
   readonly details: readonly string[];
-  /** Whether a prompt asks about it on any cluster. */
+  /** Whether the user must confirm the change even on a cluster that does not confirm all changes. */
   readonly isRisky: boolean;
   /** Applies exactly this plan, in place of the command's `run`. */
   readonly run?: () => Promise<CommandResult>;
@@ -180,7 +180,7 @@ export const writtenKey = (key: string, revision: number, exists: boolean): read
   { revision, keys: [{ key, exists }] },
 ];
 
-/** Printed while the command still runs. With `json` null, it does not appear in JSON output. */
+/** A part of a result that is printed while the command still runs. With `json` null, it does not appear in JSON output. */
 export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> & Pick<CommandResult, 'notice'>;
 
 export interface CommandSpec<F extends Flags = Flags> {
@@ -191,11 +191,11 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly summary: string;
   readonly params: readonly CommandParamSpec[];
   readonly flags: F;
-  /** For a switch, the flags that have no effect together with it. The command line warns of them. */
+  /** Maps a switch to the flags that have no effect together with it. The command line warns of them. */
   readonly overrides?: Readonly<Record<string, readonly string[]>>;
-  /** Complete lines, without the name of the program. */
+  /** Each example is a complete command line, without the name of the program. */
   readonly examples: readonly string[];
-  /** Replaces `examples` in `--help`, if a line must name its cluster on the command line. */
+  /** These replace `examples` in `--help`, if a line must name its cluster on the command line. */
   readonly argvExamples?: readonly string[];
   readonly isHidden?: boolean;
   readonly surfaces: readonly CommandSurface[];
@@ -208,24 +208,24 @@ export interface CommandSpec<F extends Flags = Flags> {
   /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
   readonly needs: DriverCapability | null;
-  /** Needs a driver that follows the cluster's events. */
+  /** Whether the command needs a driver that follows the cluster's events. */
   readonly watches?: boolean;
-  /** Also runs if no node of an operator's folder answers. */
+  /** Whether the command also runs if no node of an operator's folder answers. */
   readonly diagnoses?: boolean;
-  /** Its flag `--deadline` also covers the time in which no node runs. */
+  /** Whether the command's flag `--deadline` also covers the time in which no node runs. */
   readonly waitsForNodes?: boolean;
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
-  /** Says what the call would affect, for the question before it. Null if nothing. */
+  /** Says what the call would affect, for the question before it. Resolves with null if it affects nothing. */
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
   /** Plans the call wherever the user can be asked. Null leaves the question to `effect` and `preview`. */
   readonly review?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandReview | null>;
-  /** The call as a cluster action, whose consequence can be predicted. Null: `run` handles this call. */
+  /** The call as a cluster action, whose consequence can be predicted. If it is null, `run` handles the call. */
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
   /** On the command line, waits until the accepted action has taken effect, so that a script can rely on the exit code. */
   readonly awaitEffect?: (context: CommandContext, action: ClusterAction, accepted: CommandResult) => Promise<CommandResult>;
   /** The result of a call that needs no cluster; null for other calls. */
   readonly withoutCluster?: (args: CommandArgs<F>) => CommandResult | null;
-  /** Absent if `action` handles every call. The commands in program-commands.ts have none either. */
+  /** Executes the call. It is absent if `action` handles every call, and in the commands of program-commands.ts. */
   readonly run?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandResult>;
 }
 

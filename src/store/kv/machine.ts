@@ -34,7 +34,7 @@ type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
 export interface AppliedCommandResult {
   readonly reply: KvCommandReply;
-  /** Changes of keys that the command made, all in one revision. Empty if it changed no key. */
+  /** Changes of keys that the command made, all in one revision. The list is empty if it changed no key. */
   readonly changes: readonly KeyChange[];
 }
 
@@ -70,7 +70,7 @@ export class KvMachine extends KvReader {
     this.#state.continueRevision(maxKeys);
   }
 
-  /** Like `beginEntry`, but always finishes the revision. */
+  /** Applies the log entry at `index` like `beginEntry`, but always finishes the revision. */
   applyEntry(index: LogIndex, data: string, time: WallClockTime): readonly KvCommandReply[] {
     return this.beginEntry(index, data, time, Number.POSITIVE_INFINITY);
   }

@@ -334,7 +334,7 @@ export class RaftCore {
     this.#state.requiredFeatures.add(feature);
   }
 
-  /** On a leader, returns a member that is not known to support `feature`. Entries may use it only once this is null. */
+  /** Returns a member that the leader does not know to support `feature`. Entries may use the feature only once this is null. */
   memberWithout(feature: string): MemberWithoutFeature | null {
     return this.#role instanceof RaftLeader ? this.#role.memberWithout(feature) : null;
   }
@@ -357,7 +357,7 @@ export class RaftCore {
     return membership.since <= commitIndex && !emptyDisk.needsAnswers;
   }
 
-  /** Null if this node does not lead. */
+  /** The size of the leader's backlog of entries; null if this node does not lead. */
   get backlog(): LeaderBacklog | null {
     return this.#role instanceof RaftLeader ? this.#role.backlog : null;
   }

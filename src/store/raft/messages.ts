@@ -74,7 +74,7 @@ export interface AppendReply extends Routed {
 }
 /**
  * Promise of a voter that has heard the leader of `term` in read round `readRound`. It withholds its vote for `boundMs` from then
- * on, so that the leader's lease may rely on it. Sent after the append reply of that round, if leases are enabled and the leader
+ * on, so that the leader's lease may rely on it. The voter sends it after its append reply, if leases are enabled and the leader
  * has sent a hello: release 0.1.0 knows neither.
  */
 export interface LeaderLeaseAck extends Routed {
@@ -92,7 +92,7 @@ export interface ReadIndexRequest extends Routed {
 }
 /**
  * The leader's answer to a read-index request. A node that has applied everything up to `index` may answer the reads that it got
- * before it asked. Null: no quorum confirmed the leader.
+ * before it asked. `index` is null if no quorum confirmed the leader.
  */
 export interface ReadIndexReply extends Routed {
   readonly type: 'read-index-reply';
@@ -101,7 +101,7 @@ export interface ReadIndexReply extends Routed {
 }
 /**
  * The hash of the sender's state after the log entry at `index`, whose term is `term`. Replicas compare these hashes
- * (store/replica/state-comparison.ts); the Raft core ignores them. `asks`: the receiver answers with its own hash.
+ * (store/replica/state-comparison.ts); the Raft core ignores them. If `asks` is true, the receiver answers with its own hash.
  */
 export interface StateHashMessage extends Routed {
   readonly type: 'state-hash';
@@ -188,7 +188,7 @@ export type RaftCoreInput =
    * (store/raft/member-list.ts).
    */
   | { readonly type: 'peer-members'; readonly peer: NodeId; readonly list: VoterList | null }
-  /** The hard state of Ready `seq` is durable, but the full disk lacks its entries. In order with 'persisted'. */
+  /** The hard state of Ready `seq` is durable, but the full disk lacks its entries. It arrives in order with 'persisted'. */
   | { readonly type: 'no-room'; readonly seq: number }
   /** The full disk may have free space again, so the log entries that were held back can be written. */
   | { readonly type: 'room' }
@@ -207,7 +207,7 @@ export type RaftCoreInput =
   | { readonly type: 'snapshot-unreadable'; readonly to: NodeId; readonly last: LogEntryId }
   /** The state machine differs from that of the majority: this node stops voting and leading. */
   | { readonly type: 'state-diverged' }
-  /** The node leaves the cluster because of its disk. No further input follows. `appliesAll`: uncommitted entries too. */
+  /** The node leaves the cluster because of its disk. No input follows. With `appliesAll`, it applies uncommitted entries too. */
   | { readonly type: 'halted'; readonly appliesAll: boolean }
   /** The leader has entries that a majority cannot store. It lets that majority elect a leader, which drops them. */
   | { readonly type: 'step-aside' }
@@ -226,10 +226,10 @@ export interface SnapshotPieceToSend {
 /** If `entries[0].index` is at or below the last index on disk, the entries replace the log from there on. */
 export interface RaftPersistBatch {
   readonly hardState: HardState | null;
-  /** Set when a snapshot replaces the whole log: all earlier entries on disk are void, and `entries` follow the snapshot. */
+  /** The snapshot that replaces the whole log, if any. All earlier entries on disk are then void, and `entries` follow it. */
   readonly reset?: StoredSnapshot;
   readonly entries: readonly LogEntry[];
-  /** Stored with the log. After a restart, at least the entries up to this index are known to be committed. */
+  /** The commit index to store with the log. After a restart, the entries up to it are known to be committed. */
   readonly commit: LogIndex;
 }
 
@@ -246,7 +246,7 @@ export type LinearizableReadMode = 'leader' | 'here' | 'lease';
 export interface RaftReady {
   /**
    * Number of this Ready, to be acknowledged in order with `persisted` once `persist` is durable. A Ready with `persist` null may
-   * also have one, since it may have to wait for an earlier write. Null: nothing has to be acknowledged.
+   * also have one, since it may have to wait for an earlier write. It is null if nothing has to be acknowledged.
    */
   readonly seq: number | null;
   readonly persist: RaftPersistBatch | null;

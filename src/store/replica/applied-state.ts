@@ -101,7 +101,7 @@ export class ReplicaAppliedState {
     this.progress.applied(this.#index);
   }
 
-  /** Returns whether the entry is finished. */
+  /** Begins to apply an entry, and returns whether it is finished. */
   #begin(entry: LogEntry, onApplied: OnApplied): boolean {
     assert(entry.index === this.#index + 1, 'entries are applied one by one, in order', () => ({
       applied: this.#index,

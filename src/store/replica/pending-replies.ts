@@ -45,10 +45,10 @@ interface GrantedRead extends WaitingRead {
 export interface QueuedProposal {
   readonly data: string;
   readonly request: SessionRequestId | null;
-  /** Whose share of the links the write uses: that of a session, of a connection, or of new sessions and expiries. */
+  /** The owner of the share of the links that the write uses: a session, a connection, or new sessions and expiries together. */
   readonly client: number | object | 'housekeeping';
   readonly deadline: Millis;
-  /** The write waits until then for room in the backlog. Its refusal must reach the caller before the deadline. */
+  /** The write waits for room in the backlog until this time. Its refusal must reach the caller before the deadline. */
   readonly appendBy: Millis;
   /**
    * Feature that all members must support for this command; null if every release supports it. Members that have
@@ -148,8 +148,8 @@ export class PendingReplies {
   }
 
   /**
-   * Called after the log entry at `at` was applied; entries that Raft itself appended have no replies. Each write that was
-   * proposed at this index receives its reply, or an error if the entry is another one.
+   * The replica calls this after it has applied the entry at `at`. Each write that was proposed at this index receives its
+   * reply, or an error if the entry is another one. Entries that Raft itself appended have no replies.
    */
   applied(at: LogEntryId, replies: readonly KvCommandReply[]): void {
     const waiting = this.#take(at.index);

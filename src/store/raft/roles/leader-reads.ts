@@ -110,7 +110,7 @@ export class LeaderReads {
     );
   }
 
-  /** Called after the messages of a turn. Once the poll's deadline has passed, those messages went to all members. */
+  /** The leader calls this after it has sent the messages of a turn. After the poll's deadline, they went to all members. */
   onSent(): void {
     if (this.#state.now >= this.#poll.deadline) this.#poll.settled();
   }

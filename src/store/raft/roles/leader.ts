@@ -65,7 +65,7 @@ export class RaftLeader extends RaftRoleHandler {
   #heartbeatDue = false;
   /** Whether this leader is removed from the cluster: the configuration without it is committed. */
   #hasLeft = false;
-  /** Size of the data in log entries that are not committed yet, in UTF-16 units. It is limited. */
+  /** Size of the data in log entries that are not committed yet, in UTF-16 units. `propose` limits it. */
   #uncommittedUnits: number;
   /** The last entry that a majority has received, and the size of the entries after it. */
   #receivedIndex: LogIndex;
@@ -304,7 +304,7 @@ export class RaftLeader extends RaftRoleHandler {
     this.#pacer.onSent(hasHeld);
   }
 
-  /** Called after `#sendAppends`, since the pieces leave after the other messages of a turn. */
+  /** Sends pieces of snapshots. It runs after `#sendAppends`, since the pieces leave after the other messages of a turn. */
   #sendPieces(): void {
     for (const progress of this.#followers.byId.values()) {
       sendSnapshotPieces(this.#state, progress, this.#throttle);

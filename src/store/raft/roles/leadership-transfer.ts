@@ -20,7 +20,7 @@ export class LeadershipTransfer {
   #hasSentTimeoutNow = false;
   #giveUpAt = asMillis(NO_DEADLINE_MS);
   #startedAt = 0;
-  /** For how long since the start the log has had uncommitted entries. */
+  /** The time for which the log has had uncommitted entries since the transfer began. */
   #backlogMs = 0;
   readonly #onSent: () => void;
 
@@ -30,7 +30,7 @@ export class LeadershipTransfer {
     this.#onSent = onSent;
   }
 
-  /** Null if there is no transfer. During one, proposals are refused, so that the target can catch up. */
+  /** The target of the transfer; null if there is none. The leader refuses proposals, so that the target can catch up. */
   get target(): NodeId | null {
     return this.#target;
   }
@@ -39,7 +39,7 @@ export class LeadershipTransfer {
     return this.#giveUpAt;
   }
 
-  /** Starts a transfer of leadership, replacing a pending one. Ignored if the target has no vote or is already the target. */
+  /** Starts a transfer of leadership, replacing a pending one. Does nothing if `target` has no vote or is already the target. */
   start(target: NodeId, progress: Progress | undefined): void {
     const { electionMs, membership, now } = this.#state;
     if (progress === undefined || !membership.isVoter(target) || target === this.#target) return;

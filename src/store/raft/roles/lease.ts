@@ -29,7 +29,7 @@ export class LeaderLease {
 
   /**
    * Creates a lease that is not held yet. `leaseMs` is its duration if every voter promises `electionMs`; it never lasts longer.
-   * 0: the leader never holds a lease.
+   * With a `leaseMs` of 0, the leader never holds a lease.
    */
   constructor(leaseMs: number, electionMs: number) {
     this.#leaseMs = leaseMs;
@@ -104,7 +104,7 @@ export class LeaderLeaseVoteRestriction {
     return this.#longestMs;
   }
 
-  /** Shortens the stored duration once earlier processes' promises have expired. Called when the disk is written anyway. */
+  /** Shortens the stored duration once earlier processes' promises have expired. It runs when the disk is written anyway. */
   settle(now: Millis): void {
     this.#longestMs = now < this.#earlierUntil ? Math.max(this.#longestMs, this.#electionMs) : this.#electionMs;
   }

@@ -63,7 +63,7 @@ export class MembershipChanger {
   }
 
   /**
-   * Begins a change of the cluster's members, or refuses it. `isForced`: permits also a change after which writes may stop for a
+   * Begins a change of the cluster's members, or refuses it. `isForced` also permits a change after which writes may stop for a
    * while.
    */
   propose(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
@@ -197,7 +197,7 @@ export class MembershipChanger {
     return this.#handOver();
   }
 
-  /** Transfers the leadership to the responding voter with the longest log. False if there is none. */
+  /** Transfers the leadership to the responding voter with the longest log. Returns false if there is none. */
   #handOver(): boolean {
     const { current } = this.#state.membership;
     const matchOf = (id: NodeId): number => this.#ports.progressOf(id)?.matchIndex ?? 0;

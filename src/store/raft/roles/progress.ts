@@ -95,7 +95,7 @@ export class Progress {
     return this.#inflightBytes;
   }
 
-  /** Measures the link while the peer catches up. Each state begins with a new one, since their positions differ. */
+  /** The window that measures the link while the peer catches up. Each state gets a new one, since their positions differ. */
   get link(): LinkWindow {
     return this.#link;
   }
@@ -200,7 +200,7 @@ export class Progress {
     return false;
   }
 
-  /** Called when the peer's connection closes. Entries would be lost, so none are sent until the peer answers a heartbeat. */
+  /** Notes that the peer's connection has closed. Entries would be lost, so none are sent until the peer answers a heartbeat. */
   onDisconnected(): void {
     if (this.#snapshotTransfer !== null) {
       this.#snapshotTransfer.sent = this.#snapshotTransfer.acknowledged;
@@ -273,7 +273,7 @@ export class Progress {
     return sending !== null && isOverdue(sending, now) && this.#readRoundSent <= sending.readRound;
   }
 
-  /** Called when the peer asks for the piece at byte `next`. That is 0 if the peer has lost the earlier pieces. */
+  /** Notes that the peer asks for the piece at byte `next`. That is 0 if the peer has lost the earlier pieces. */
   onPieceAnswered(last: LogEntryId, next: number, now: Millis, timeoutMs: number): void {
     const sending = this.#snapshotTransfer;
     if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;

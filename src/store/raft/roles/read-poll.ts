@@ -20,7 +20,7 @@ export class ReadPoll {
   #order: NodeId[] = [];
   #waitUntil = NEVER;
 
-  /** `timeoutMs`: milliseconds that the leader waits for the selected few before it asks all members; 0 asks all at once. */
+  /** The leader waits `timeoutMs` for the selected members before it asks all of them. With 0, it asks all at once. */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }

@@ -15,7 +15,7 @@ import type {
 } from '../messages.ts';
 import type { LogEntryId } from '../stored-state.ts';
 
-/** One method per input, with `state.now` as the time. By default they do nothing. */
+/** The base class of the roles. It has one method for each input, which does nothing by default. The time is `state.now`. */
 export abstract class RaftRoleHandler {
   abstract readonly role: Exclude<RaftRole, 'learner'>;
   abstract readonly deadline: Millis;
@@ -29,7 +29,7 @@ export abstract class RaftRoleHandler {
   onInstallSnapshot(_piece: InstallSnapshot): void {}
   onInstallSnapshotReply(_reply: InstallSnapshotReply): void {}
   onSnapshotUnreadable(_peer: NodeId, _last: LogEntryId): void {}
-  /** Called before log entries up to `upTo` are compacted. Returns the last index that may be compacted now. */
+  /** The core calls this before it compacts the log up to `upTo`. Returns the last index that may be compacted now. */
   release(upTo: LogIndex): LogIndex {
     return upTo;
   }
@@ -43,7 +43,7 @@ export abstract class RaftRoleHandler {
   onPersisted(): void {}
   onPeerSending(_peer: NodeId): void {}
   onPeerClosed(_peer: NodeId): void {}
-  /** Called once before every Ready, so that the role sends what it has collected. */
+  /** The core calls this once before every Ready, so that the role sends what it has collected. */
   beforeReady(): void {}
   leave(): void {}
   get votes(): { readonly granted: ReadonlySet<NodeId>; readonly refused: ReadonlySet<NodeId> } | null {

@@ -23,7 +23,7 @@ export class SendPacer {
    * it is delayed at most once in `busyWrites` writes.
    */
   #writesSincePause = 0;
-  /** When everything that waits is sent. */
+  /** The time at which the leader sends all delayed messages. */
   #dueAt: Millis = asMillis(NO_DEADLINE_MS);
   /** The deadline is not postponed beyond this time. */
   #latestAt = 0;
@@ -42,7 +42,7 @@ export class SendPacer {
     return this.#writesSincePause >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0;
   }
 
-  /** Called before a client's entry is appended. */
+  /** The leader calls this before it appends a client's entry. */
   onProposed(): void {
     const { commitIndex, limits, log, now } = this.#state;
     const gapMs = commitIndex < log.lastIndex ? 0 : now - this.#committedAt;
@@ -56,12 +56,12 @@ export class SendPacer {
     this.#dueAt = asMillis(Math.max(this.#dueAt, Math.min(now + limits.sendDelayMs, this.#latestAt)));
   }
 
-  /** Called when a follower asks for a read index. Its client waits for the held messages, so they are postponed no further. */
+  /** Notes that a follower asks for a read index. Its client waits for the held messages, so they are postponed no further. */
   onFollowerRead(): void {
     this.#latestAt = 0;
   }
 
-  /** Called after the messages of a turn. `hasHeld` is true if any message was delayed. */
+  /** The leader calls this after it has sent the messages of a turn. `hasHeld` is true if it delayed any message. */
   onSent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
     if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);

@@ -24,9 +24,9 @@ export function canSendEntries(state: RaftState, progress: Progress, throttle: C
 }
 
 /**
- * The size is limited, since leader and follower each process a message in one turn. It starts small and grows with what the
- * follower has acknowledged. On a slow link, a new leader's whole backlog in one message would be acknowledged only at
- * its end, and a broken connection would lose all of it.
+ * Returns the entries for the next append request. Their size is limited, since leader and follower each process a message in
+ * one turn. The limit starts small and grows with what the follower has acknowledged. On a slow link, a new leader's whole
+ * backlog in one message would be acknowledged only at its end, and a broken connection would lose all of it.
  */
 export function nextAppendBatch(
   state: RaftState,
@@ -54,7 +54,7 @@ function linkBytes({ electionMs }: RaftState, { link }: Progress): number {
   return link.bytes(QUEUE_SHARE, ELECTION_SHARE * electionMs);
 }
 
-/** Sends only to a peer that was heard within the last election timeout. */
+/** Sends the next pieces of a snapshot, but only to a peer that was heard within the last election timeout. */
 export function sendSnapshotPieces(state: RaftState, progress: Progress, throttle: CatchUpThrottle): void {
   const { electionMs, limits, log, now, outbox, snapshot: newest, term } = state;
   if (now - progress.heardAt > electionMs) return;
