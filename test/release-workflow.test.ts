@@ -51,7 +51,7 @@ function runStep(state: 'absent' | 'draft' | 'published', assets: Files, { isImm
 
   const { status, stdout } = spawnSync('bash', ['-ec', `${FAKE_GH}\n${STEP}`], {
     cwd: join(root, 'built'),
-    env: { PATH: process.env.PATH, GITHUB_REF_NAME: 'v1.0.0', IS_IMMUTABLE: String(isImmutable) },
+    env: { PATH: process.env['PATH'], GITHUB_REF_NAME: 'v1.0.0', IS_IMMUTABLE: String(isImmutable) },
     encoding: 'utf8',
   });
   return { status, stdout, state: readFileSync(join(root, 'state'), 'utf8').trim(), assets: readFiles(join(root, 'assets')) };
