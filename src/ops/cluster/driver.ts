@@ -548,7 +548,7 @@ export interface ClusterDriver {
   readonly hasFolderOf?: (node: string) => boolean;
   /** Whether this program launched the nodes, and will stop them when the driver closes. */
   readonly ownsNodes?: () => boolean;
-  /** Call it before these nodes, or with null all nodes, are stopped. Present for a local cluster of this store. */
+  /** Saves data that these nodes (null: all) have only in memory, before a stop. Only a local cluster of this store has it. */
   readonly saveLastCopies?: ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>) | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;
