@@ -4,8 +4,8 @@ import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, sy
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
-import { parseTours } from '../docs/examples.ts';
 import { readPage } from '../docs/pages.ts';
+import { README_TOURS } from '../docs/readme-tours.ts';
 import { freshHome } from '../process/in-home.ts';
 import { packInto } from '../process/packed-tarball.ts';
 import { openShell, type Shell } from '../process/run-examples.ts';
@@ -42,7 +42,7 @@ function openConsole(command: string): PtyScreen {
   return screen;
 }
 
-it.each(parseTours(readPage('README.md')).map((steps) => ({ start: steps[0]?.inputs[0], steps })))(
+it.each(README_TOURS.map((steps) => ({ start: steps[0]?.inputs[0], steps })))(
   "follows the README's tour that begins with $start",
   ({ steps }) => followTour(steps, openConsole),
 );
