@@ -11,6 +11,7 @@ export const BENCHMARKS: ReadonlyMap<string, string> = new Map([
   ['etcd-outages', 'etcd/outages.ts'],
   ['explore', 'explore.ts'],
   ['figures', 'figures.ts'],
+  ['first-screen', 'first-screen.ts'],
   ['fleet', 'etcd/fleet.ts'],
   ['goals', 'goals/run.ts'],
   ['limits', 'limits/run.ts'],

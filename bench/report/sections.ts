@@ -49,6 +49,9 @@ export function sectionsFor({ rounds, seconds, keys }: Settings): Readonly<Recor
     'narrow-links': [{ command: 'narrow-links', seconds: 210 }],
     'catch-up': [{ command: 'catch-up', seconds: 60 }],
     restart: [{ command: `etcd-outages --only restart --keys ${keys} ${trials}`, seconds: 70 + millions * (150 + 50 * rounds) }],
-    commands: [{ command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds }],
+    commands: [
+      { command: `commands --rounds ${6 * rounds}`, seconds: 3 + 3 * rounds },
+      { command: `first-screen --rounds ${2 * rounds}`, seconds: 15 + 16 * rounds },
+    ],
   };
 }
