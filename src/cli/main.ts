@@ -4,7 +4,7 @@ import { overrideVariable } from '../base/caller-environment.ts';
 import { isExecutable, isSource } from '../base/package-files.ts';
 import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
-import { runCommandFromBundle, runNodeFromBundle } from './script-bundle.ts';
+import { runNodeFromBundle, runOneShotFromBundle, runProgramFromBundle, runProxyFromBundle } from './script-bundle.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
@@ -36,8 +36,10 @@ async function run(argv: readonly string[]): Promise<number> {
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
   }
   if (command === 'etcd-proxy' && flag === '--dir' && file !== undefined) {
+    const isStandby = last === '--standby';
+    if (!isSource()) return runProxyFromBundle(file, isStandby, CACHE_DIR);
     enableCache();
-    return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, last === '--standby');
+    return (await import('../ops/cluster/proxy/proxy-process.ts')).runProxyProcess(file, isStandby);
   }
   if (process.pid === 1) process.once('SIGINT', exitUnlessHandled);
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -46,12 +48,13 @@ async function run(argv: readonly string[]): Promise<number> {
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);
   });
-  const runWholeProgram = async (): Promise<never> => {
+  if (isSource()) {
     enableCache();
-    return exit(await (await import('./run-process.ts')).runProcess(argv));
-  };
-  if (isSource() || Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
-  return runCommandFromBundle(argv, CACHE_DIR, runWholeProgram);
+    return (await import('./run-process.ts')).runProcess(argv);
+  }
+  const runWholeProgram = async (): Promise<never> => exit(await runProgramFromBundle(argv, CACHE_DIR));
+  if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
+  return runOneShotFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 
 /** The kernel does not end the first process of a container at Ctrl-C, so a command without a handler would continue. */

@@ -43,21 +43,23 @@ function startProgram(argv: readonly string[], env: NodeJS.ProcessEnv = process.
 }
 
 it('runs a command without a file of a package, and without Ink or gRPC', async () => {
-  const chunks = join(ROOT, 'dist/chunks');
+  const scripts = join(ROOT, 'dist/program');
   const lazy: string[] = [];
-  for (const name of await readdir(chunks)) {
-    if (/"ink-text"|grpc\.keepalive_time_ms/.test(await readFile(join(chunks, name), 'utf8'))) lazy.push(name);
+  for (const name of await readdir(scripts)) {
+    if (/grpc\.keepalive_time_ms/.test(await readFile(join(scripts, name), 'utf8'))) lazy.push(name);
   }
   expect(lazy).not.toEqual([]);
   const { files, builtins } = await startProgram(['ls', '--home', '/nonexistent']).loaded;
   expect(files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url)))).toEqual([]);
+  const modules = files.filter((url) => !url.includes('/dist/program/'));
+  expect(modules.map((url) => basename(url)).toSorted()).toEqual(['main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
 });
 
-it('runs a one-shot command without the chunks, and without the modules of Node that it does not use', async () => {
+it('runs a one-shot command without the whole program, and without the modules of Node that it does not use', async () => {
   const { files, builtins } = await startProgram(['get', '--help']).loaded;
   const modules = files.filter((url) => !url.includes('/dist/one-shot/'));
-  expect(modules.map((url) => basename(url)).toSorted()).toEqual(['loaders.js', 'main.js', 'raftkv-tui.js']);
+  expect(modules.map((url) => basename(url)).toSorted()).toEqual(['main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name))).toEqual([]);
 });
 
@@ -81,6 +83,14 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   await help(cache);
   expect((await stat(file)).size).toBeGreaterThan(size / 2);
   await help(file);
+});
+
+it('keeps the compiled code of a command with a process of its own', async () => {
+  const cache = await mkdtemp(join(tmpdir(), 'raftkv-cache-'));
+  onTestFinished(() => rm(cache, { recursive: true, force: true }));
+  const env = { ...process.env, XDG_CACHE_HOME: cache };
+  await run(process.execPath, ['bin/raftkv-tui.js', 'ls', '--home', '/nonexistent'], { cwd: ROOT, env });
+  expect(await readdir(join(cache, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^program-.*-ls-js$/));
 });
 
 it('passes a command with a process of its own to the whole program, also after a global flag', async () => {

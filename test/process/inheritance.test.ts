@@ -1,6 +1,6 @@
 /** Neither the program nor the libraries change the surroundings of a user's code. */
 import { execFile } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
@@ -30,9 +30,6 @@ it.each(['require', 'import'])(
 );
 
 it('bundles only the production build of React', () => {
-  const folder = join(ROOT, 'dist/chunks');
-  const builds = readdirSync(folder).flatMap(
-    (name) => readFileSync(join(folder, name), 'utf8').match(/(?<=\/react[\w-]*\.)(?:production|development)(?=\.js)/g) ?? [],
-  );
+  const builds = readFileSync(join(ROOT, 'dist/ink.js'), 'utf8').match(/(?<=\/react[\w-]*\.)(?:production|development)(?=\.js)/g);
   expect(new Set(builds)).toEqual(new Set(['production']));
 });

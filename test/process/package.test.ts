@@ -93,7 +93,7 @@ describe('the installed package', () => {
         if (!isThere) missing.push(`${path}: ${target}`);
       }
     }
-    expect(missing).toEqual(['dist/chunks/devtools.js: react-devtools-core']);
+    expect(missing).toEqual(['dist/ink.js: ./devtools.js']);
   });
 
   it('has the notices of the packages in it, and no source map', async () => {

@@ -13,14 +13,16 @@ import { TrafficGenerator } from '../state/traffic-generator.ts';
 import type { ConsoleOptions } from '../terminal/options.ts';
 import { streamEvents } from './event-stream.ts';
 import { ConsoleLessonController } from './lesson-controller.ts';
+import { loadInk } from './load-ink.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
 
 /** Loading the console's modules takes half of the start-up time, so it begins in advance where possible. */
-function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
+async function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
   // With DEV=true, Ink would look for development tools and print a warning.
   overrideVariable('DEV', undefined);
   // React's development build is twice as slow. The bundles do not contain it.
   if (isSource()) overrideVariable('NODE_ENV', process.env['NODE_ENV'] ?? 'production');
+  await loadInk();
   return import('../terminal/run.tsx');
 }
 

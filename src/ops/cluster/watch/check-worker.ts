@@ -34,7 +34,7 @@ export class CheckWorker {
     await thread?.terminate();
   }
 
-  #request(request: CheckRequest): Promise<unknown> {
+  async #request(request: CheckRequest): Promise<unknown> {
     this.#thread ??= this.#start();
     this.#thread.postMessage(request);
     this.#thread.ref();

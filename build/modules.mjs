@@ -1,0 +1,63 @@
+/** Bundles the ES modules of the package. Each is a single file, so it loads nothing later that an upgrade may have replaced. */
+import { build } from 'rolldown';
+import { inDist } from './dist.mjs';
+import { notingPackages } from './notices.mjs';
+
+/** The threads and processes that the program starts by their file names. */
+const ENTRIES = [
+  'lab/commands/seed-thread.js',
+  'ops/cluster/watch/check-thread.js',
+  'ops/transfer/formats/yaml-thread.js',
+  'cli/testing/home-guard.js',
+];
+
+/**
+ * Ink and its layout engine have a top-level await, so they cannot be scripts. This module exports Ink and its copy of React under
+ * the names by which the console's scripts require them.
+ */
+const INK_ID = '\0ink';
+const INK_SOURCE = `
+  export * as ink from ${JSON.stringify(inDist('console/terminal/ink.js'))};
+  export { default as react } from 'react';
+  export { default as 'react/jsx-runtime' } from 'react/jsx-runtime';
+`;
+
+const inkEntry = {
+  name: 'ink-entry',
+  resolveId: (id) => (id === INK_ID ? id : null),
+  load: (id) => (id === INK_ID ? INK_SOURCE : null),
+};
+
+/** Only a run from the source imports the commands, the node and the proxy as modules. The built program has them as scripts. */
+const EMPTY_ID = '\0empty';
+const withoutScripts = {
+  name: 'without-scripts',
+  resolveId(id, importer) {
+    const isScript = importer === inDist('cli/loaders.js') || /\/(?:run-process|node\/main|proxy-process)\.js$/.test(id);
+    return isScript ? EMPTY_ID : null;
+  },
+  load: (id) => (id === EMPTY_ID ? 'export {};' : null),
+};
+
+for (const file of ENTRIES) await writeModule(file, { input: inDist(file) });
+
+await writeModule('cli/main.js', { input: inDist('cli/main.js'), plugins: [withoutScripts] });
+
+await writeModule('ink.js', {
+  input: INK_ID,
+  plugins: [inkEntry],
+  // React's development build is twice as slow.
+  transform: { define: { 'process.env.NODE_ENV': '"production"' } },
+  // Ink imports its development tools only with DEV=true, which the console unsets.
+  external: ['./devtools.js'],
+});
+
+function writeModule(file, { plugins = [], ...options }) {
+  return build({
+    ...options,
+    platform: 'node',
+    checks: { ineffectiveDynamicImport: false },
+    plugins: [...plugins, notingPackages],
+    output: { file: inDist(file), format: 'es', codeSplitting: false, comments: false },
+  });
+}
