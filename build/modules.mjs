@@ -1,4 +1,4 @@
-/** Bundles the ES modules of the package. Each is a single file, so it loads nothing later that an upgrade may have replaced. */
+/** Bundles the ES modules of the package. None of them is split, so none loads a part later that an upgrade may have replaced. */
 import { build } from 'rolldown';
 import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
@@ -39,7 +39,14 @@ const withoutScripts = {
   load: (id) => (id === EMPTY_ID ? 'export {};' : null),
 };
 
-for (const file of ENTRIES) await writeModule(file, { input: inDist(file) });
+for (const file of ENTRIES) {
+  await writeModule(file, {
+    input: inDist(file),
+    // This module finds the package by its own location, so it cannot move into a deeper folder.
+    external: /\/base\/package-files\.js$/,
+    treeshake: { moduleSideEffects: 'no-external' },
+  });
+}
 
 await writeModule('cli/main.js', { input: inDist('cli/main.js'), plugins: [withoutScripts] });
 
