@@ -3,9 +3,11 @@ import { build } from 'rolldown';
 import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
 
+const SEED_THREAD = 'lab/commands/seed-thread.js';
+
 /** The threads and processes that the program starts by their file names. */
 const ENTRIES = [
-  'lab/commands/seed-thread.js',
+  SEED_THREAD,
   'ops/cluster/watch/check-thread.js',
   'ops/transfer/formats/yaml-thread.js',
   'cli/testing/home-guard.js',
@@ -45,6 +47,8 @@ for (const file of ENTRIES) {
     // This module finds the package by its own location, so it cannot move into a deeper folder.
     external: /\/base\/package-files\.js$/,
     treeshake: { moduleSideEffects: 'no-external' },
+    // This thread is a second copy of the store. It needs no line numbers, since a failed seed can be repeated without it.
+    minify: file === SEED_THREAD ? { compress: false, mangle: false } : undefined,
   });
 }
 
@@ -57,14 +61,15 @@ await writeModule('ink.js', {
   transform: { define: { 'process.env.NODE_ENV': '"production"' } },
   // Ink imports its development tools only with DEV=true, which the console unsets.
   external: ['./devtools.js'],
+  makeAbsoluteExternalsRelative: false,
 });
 
-function writeModule(file, { plugins = [], ...options }) {
+function writeModule(file, { plugins = [], minify, ...options }) {
   return build({
     ...options,
     platform: 'node',
     checks: { ineffectiveDynamicImport: false },
     plugins: [...plugins, notingPackages],
-    output: { file: inDist(file), format: 'es', codeSplitting: false, comments: false },
+    output: { file: inDist(file), format: 'es', codeSplitting: false, comments: false, minify },
   });
 }

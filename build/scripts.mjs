@@ -22,16 +22,17 @@ const quoted = (name) => JSON.stringify(inDist(`${name}.js`));
 const MODULES = {
   // Code that zod generates at run time is in no cache. The setting must precede the first schema.
   '\0jitless': "import { config } from 'zod'; config({ jitless: true });",
-  '\0main': `import '\0jitless'; export * from ${quoted('cli/run-process')};${ALWAYS_NEEDED.map((name) => `import ${quoted(name)};`).join('')}`,
+  '\0one-shot': "import '\0jitless'; export * from '\0program';",
+  '\0program': `export * from ${quoted('cli/run-process')};${ALWAYS_NEEDED.map((name) => `import ${quoted(name)};`).join('')}`,
   // A script cannot import an ES module, so it gets a function that does.
   [inDist('console/launch/load-ink.js')]: 'export const loadInk = importInk;',
 };
 
-await writeScripts('one-shot', '\0main', {
+await writeScripts('one-shot', '\0one-shot', {
   // The commands with a process of their own stay outside. Loading one passes the command line to the whole program.
   [inDist('cli/loaders.js')]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
 });
-await writeScripts('program', '\0main');
+await writeScripts('program', '\0program');
 await writeScripts('node', inDist('store/node/main.js'));
 await writeScripts('proxy', inDist('ops/cluster/proxy/proxy-process.js'));
 

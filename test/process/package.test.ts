@@ -82,6 +82,7 @@ describe('the installed package', () => {
   });
 
   it('imports only what is packed or built into Node, but for tools that Ink does without', async () => {
+    const fromInkModule = Object.keys(await import(installed('dist/ink.js')));
     const missing: string[] = [];
     for (const path of packed.filter((name) => /^dist\/.*\.c?js$/.test(name))) {
       const code = await readFile(installed(path), 'utf8');
@@ -90,7 +91,7 @@ describe('the installed package', () => {
       )) {
         const target = atStart ?? late;
         const isThere = target.startsWith('.') ? packed.includes(join(dirname(path), target)) : isBuiltin(target);
-        if (!isThere) missing.push(`${path}: ${target}`);
+        if (!isThere && !fromInkModule.includes(target)) missing.push(`${path}: ${target}`);
       }
     }
     expect(missing).toEqual(['dist/ink.js: ./devtools.js']);
