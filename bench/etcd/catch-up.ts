@@ -4,17 +4,19 @@
  *   [--writers 0] [--value-bytes 256]
  * A built OTHER_CLONE takes the place of etcd. With --mbits, all peer traffic shares one link; use it with OTHER_CLONE, since
  * etcd's traffic crosses the link twice because of its proxy. Writers put values at the leader during the catch-up.
- * Needs a build, Linux, etcd, `unshare`, `ip` and `tc`. It runs in a network namespace of its own.
+ * Needs a build, Linux, etcd, `unshare`, `ip`, `tc`, `socat` and /dev/net/tun. It runs in a network namespace of its own.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { findCluster } from '../../src/ops/cluster/files/find-cluster.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { formatFigure, printMarkdown, tableHead, tableRow } from '../samples.ts';
 import { EtcdClient } from './etcd-client.ts';
+import { lengthen } from './long-link.ts';
 import { narrow, runInNamespace } from './namespace.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
@@ -69,15 +71,18 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const urls = endpoints.map((endpoint) => endpoint.replace(/^(http:\/\/)?/, 'http://'));
   const open = (id: string): EtcdClient => new EtcdClient(urls[Number(id.slice(1)) - 1] ?? '');
   const { leader, term } = await status();
-  const [returning = '', other] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
+  const [returning = ''] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
   const [client, reader] = [open(leader), open(returning)];
-  const delay = `--delay ${Number(values['round-trip-ms']) / 2}ms --both`;
   // A node without any revision would propose one for each read below.
   await client.put('first', 'v');
   await run(`fault isolate ${returning}`);
   await fill(client);
   await sleep(3_000);
-  for (const id of [returning, other]) await run(`fault link ${leader} ${id} ${delay}`);
+  // The members of etcd reach each other through their proxies.
+  const { file } = await findCluster({ home: env.RAFTKV_HOME });
+  const peerPorts = file.nodes.map(({ peerPort, port }) => peerPort ?? port);
+  const shorten = await lengthen(Number(values['round-trip-ms']), peerPorts);
+  cleanup.add(shorten);
   const widen = values.mbits === undefined ? null : narrow(Number(values.mbits), urls);
   const writes = keepWriting(client);
   await sleep(2_000);
@@ -91,6 +96,7 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const rate = (writes.completed - before) / seconds;
   writes.isOver = true;
   widen?.();
+  await shorten();
   const elections = (await status()).term - term;
   for (const each of [client, reader]) each.close();
   await run('stop');
