@@ -19,6 +19,7 @@ import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
+import { isOperatorFolder, refuseOperatorFolder, refuseToDeleteAuthority } from './operator-guard.ts';
 import {
   assertPrivateDir,
   createPrivateDir,
@@ -137,8 +138,12 @@ export async function readUncheckedClusterConfig(dir: string): Promise<ClusterCo
   return parseJsonFileTextOrNull(ClusterConfig, (await readPrivateFile(clusterFilePaths.cluster(dir), FILE_BYTES)) ?? '');
 }
 
-/** Lists the nodes with a subfolder in the cluster's folder, without reading its configuration; null when there is no cluster. */
+/**
+ * Lists the nodes with a subfolder in the cluster's folder, without reading its configuration; null when there is no cluster.
+ * Throws for an operator's folder. Every command that creates, repairs, replaces or deletes a cluster relies on that.
+ */
 export async function listNodeFolders(dir: string): Promise<readonly string[] | null> {
+  refuseOperatorFolder(dir);
   try {
     await assertPrivateDir(dir);
     const names = await readdir(dir);
@@ -232,6 +237,7 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
     return entries
       .filter((entry) => (entry.isDirectory() || entry.isSymbolicLink()) && isClusterName(entry.name))
       .map((entry) => entry.name)
+      .filter((name) => !isOperatorFolder(join(home, name)))
       .sort();
   } catch (error) {
     if (systemErrorCodeOf(error) === 'ENOENT') return [];
@@ -241,6 +247,7 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
 
 /** Deletes a cluster's folder. It is renamed first, so that no command finds it half deleted. */
 export async function deleteClusterDir(dir: string): Promise<void> {
+  refuseToDeleteAuthority(dir);
   const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
   await rename(dir, trash).catch((cause: unknown) => {
     if (!isBusyError(cause)) throw cause;
