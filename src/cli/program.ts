@@ -39,8 +39,10 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
   try {
     refuseRedisConnection(argv);
     const parsed = parseArgv(argv, io);
-    if (parsed !== null) warnOfTakenFlags(parsed, argv, io);
-    return parsed === null ? 0 : await (await import('./dispatch.ts')).dispatch(io, parsed);
+    if (parsed === null) return 0;
+    warnOfTakenFlags(parsed, argv, io);
+    warnOfMissingProgram(parsed, argv, io);
+    return await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     const json = argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
@@ -75,6 +77,18 @@ function warnOfTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly
   const taken = argv.slice(argv.lastIndexOf(program)).find((each) => /^--?[a-z]/.test(each));
   if (taken === undefined) return;
   io.err.write(`${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`);
+}
+
+/** With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` run nothing, and hold a lock for ever. */
+function warnOfMissingProgram({ spec, word, positional }: ParsedArgv, argv: readonly string[], io: CliIo): void {
+  if (!['lock', 'claim'].includes(spec.name) || !argv.includes('--')) return;
+  const lacksOnlyProgram = positional.length === spec.params.length - 1;
+  // `lock -- -NAME` needs the separator for its name.
+  const needsSeparator = argv.slice(argv.indexOf('--') + 1).some((each) => each.startsWith('-'));
+  if (!lacksOnlyProgram || needsSeparator) return;
+
+  const problem = `${word} has no program to run, so it will hold '${positional[0]}' until it is stopped`;
+  io.err.write(`warning: ${escapeForTerminal(problem)}; check for an empty variable, or leave out --\n`);
 }
 
 /** Null if it has printed the help instead. Throws a CommanderError or a UsageError. */

@@ -36,6 +36,25 @@ describe('lock with a program', () => {
     expect((await cli(['lock', '--ttl', '5s', 'a', 'true', '--yes'])).err).toContain('--yes is read by lock, not by true');
     expect((await cli(['lock', 'a', '--yes', '--', 'true', '--yes'])).err).toBe('');
   });
+
+  it.each([
+    ['lock nightly --', true],
+    ['lock -- ./job', true],
+    ['claim web host1 --', true],
+    ['claim web -- ./job', true],
+    ['lock nightly', false],
+    ['lock -- -nightly', false],
+    ['lock nightly -- true', false],
+    ['claim --owner -- web', false],
+  ])('warns of a missing program in %j: %s', async (line, warns) => {
+    // Without a cluster, the command ends instead of holding its lock.
+    const { err } = await cli(line.replace(' ', ' --home /nonexistent ').split(' '), { opensRealClusters: true });
+    expect(err.includes('has no program to run')).toBe(warns);
+  });
+
+  it('says that the name of the program is empty', async () => {
+    expect(await cli(['lock', 'a', '--', ''])).toMatchObject({ exit: 2, err: expect.stringContaining('an empty variable') });
+  });
 });
 
 it('names on the command line the command that heals a fault there', async () => {

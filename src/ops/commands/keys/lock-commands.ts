@@ -118,6 +118,7 @@ async function ownName(
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
   if (args.rest.length > 0 && context.runExternalProgram === undefined) throw programAtPromptError(context, args);
+  if (args.rest[0] === '') throw new UsageError('the name of the program is empty', { next: 'check for an empty variable' });
   // Without a list of processes, the program could outlive the lock.
   if (args.rest.length > 0) assertUnix('A lock or claim with a program');
   if (args.rest.length === 0 && args.flags.leaveBackground)
