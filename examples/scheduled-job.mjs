@@ -20,8 +20,8 @@ async function schedule({ signal, fence }) {
     if (kv === null || Date.parse(kv.value) < due) {
       await job(due);
       const step = { put: 'last-run', value: new Date(due).toISOString() };
-      // The store refuses a former leader. This call has no signal, so that SIGTERM does not cancel it.
-      await client.transaction({ compare: [fence], success: [step] });
+      // The store refuses a former leader. Neither SIGTERM nor a short outage may cancel this call.
+      await client.transaction({ compare: [fence], success: [step] }, { deadlineMs: 60_000 });
     }
     // Node's timers overflow after 24.8 days, so a long wait is split up.
     await sleep(Math.min(60_000, Math.max(0, due + periodMs - Date.now())), null, { signal });
