@@ -101,3 +101,10 @@ it.each(SCRIPTS.filter(({ line }) => line.includes('downloads')))(
     expect(result).toEqual({ hasSucceeded: false, stderr: expect.stringContaining('missing'), states: ['up'] });
   },
 );
+
+it.each(['deploy', 'executable', 'upgrades'])('uses npm in %s without a registry, and installs for all users', (page) => {
+  const calls =
+    readPage(`docs/operate/${page}.md`).match(/(?:umask 022 && )?npm (?:exec|install|uninstall)(?: --[\w-]+)+/g) ?? [];
+  expect(calls).not.toEqual([]);
+  expect(calls.filter((call) => !call.includes('--offline') || call.startsWith('npm install'))).toEqual([]);
+});
