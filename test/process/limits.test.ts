@@ -1,6 +1,7 @@
 /** Limits of the system that would end all nodes at once, since all hold the same. */
 import { execFile } from 'node:child_process';
-import { resolve } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -80,4 +81,16 @@ it.skipIf(process.platform !== 'linux')('accepts writes again after keys are del
   }
   // The memory can really be used again, and the node still refuses writes before it runs out.
   expect(refilled).toBeGreaterThan(count / 4);
+});
+
+it.skipIf(process.platform !== 'linux')('parses YAML in a thread under a limit of 1 GiB of memory', async () => {
+  const runLimited = (line: string) =>
+    promisify(execFile)('bash', ['-c', `ulimit -c 0 -d 1048576; exec '${process.execPath}' '${PROGRAM}' ${line}`], {
+      env: { ...process.env, RAFTKV_HOME: home.path },
+    });
+  const file = join(home.path, 'large.yaml');
+  writeFileSync(file, `a: 1\n${'#'.repeat(200_000)}\n`);
+
+  await runLimited('start 1 --detach');
+  expect(JSON.parse((await runLimited(`import '${file}' --json`)).stdout)).toMatchObject({ imported: 1 });
 });

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { threadModuleUrl } from '../../base/package-files.ts';
+import { THREAD_LIMITS } from '../../base/thread-limits.ts';
 import { generateSimOptions, type SimOptionOverrides } from '../sim/options.ts';
 import { type SimResult, simulateCluster } from '../sim/run.ts';
 
@@ -78,7 +79,10 @@ function inlineWorker(overrides: SimOptionOverrides): SimulationWorker {
 }
 
 function threadWorker(overrides: SimOptionOverrides): SimulationWorker {
-  const thread = new Worker(threadModuleUrl('lab/commands/seed-thread'), { workerData: overrides });
+  const thread = new Worker(threadModuleUrl('lab/commands/seed-thread'), {
+    workerData: overrides,
+    resourceLimits: THREAD_LIMITS,
+  });
   return {
     run: (seed) =>
       new Promise((resolve, reject) => {

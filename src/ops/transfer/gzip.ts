@@ -1,6 +1,5 @@
 /** Recognises a gzipped stream by its first bytes, and unpacks it. */
-import { pipeline } from 'node:stream';
-import { createGunzip } from 'node:zlib';
+import { createGunzip, type Gunzip } from 'node:zlib';
 import { errorMessageOf, systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { identifyCompression } from './formats/binary.ts';
 
@@ -33,11 +32,39 @@ export async function unpackIfGzipped(source: AsyncGenerator<Buffer>): Promise<U
 }
 
 async function* gunzip(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const unpacker = createGunzip({ chunkSize: CHUNK_BYTES });
+  const feeding = feed(source, unpacker);
+  // The iteration gets this error too, unless the output has already ended.
+  feeding.catch((error: Error) => unpacker.destroy(error));
+
   try {
-    // The iteration gets the errors of the pipeline.
-    yield* pipeline(source, createGunzip({ chunkSize: CHUNK_BYTES }), () => {});
+    yield* unpacker;
+    await feeding;
   } catch (error) {
     if (systemErrorCodeOf(error)?.startsWith('Z_') !== true) throw error;
-    throw new GzipError(`the gzip file is cut off or damaged (${errorMessageOf(error)})`);
+    throw damageError(errorMessageOf(error));
   }
 }
+
+/**
+ * zlib takes a zero byte after a member for the padding at the end of the file, and silently ignores the rest. So this watches how
+ * much of each chunk zlib consumes, and checks that the rest is only zeros.
+ */
+async function feed(source: AsyncIterable<Buffer>, unpacker: Gunzip): Promise<void> {
+  let isPadding = false;
+  for await (const chunk of source) {
+    const rest: Buffer = isPadding ? chunk : await consume(chunk, unpacker);
+    if (rest.some((byte) => byte !== 0)) throw damageError('more data follow after zero bytes');
+    isPadding ||= rest.length > 0;
+  }
+  unpacker.end();
+}
+
+/** Resolves with the bytes that zlib has left over. */
+async function consume(chunk: Buffer, unpacker: Gunzip): Promise<Buffer> {
+  const before = unpacker.bytesWritten;
+  await new Promise<void>((resolve, reject) => unpacker.write(chunk, (error) => (error ? reject(error) : resolve())));
+  return chunk.subarray(unpacker.bytesWritten - before);
+}
+
+const damageError = (cause: string): GzipError => new GzipError(`the gzip file is cut off or damaged (${cause})`);

@@ -11,7 +11,7 @@ import { decode, findInvalidUtf8 } from './formats/decode.ts';
 import { detectFormat } from './formats/detect.ts';
 import { isSequence } from './formats/detect-json.ts';
 import { envParser } from './formats/env.ts';
-import { flattenJson } from './formats/flat-json.ts';
+import { readFlatJson } from './formats/flat-json.ts';
 import { findWarning, hasNames, mayHaveHeader, type TableOptions } from './formats/header.ts';
 import {
   type Advice,
@@ -25,10 +25,10 @@ import {
 } from './formats/items.ts';
 import { parseRecord, readJson } from './formats/json.ts';
 import { type LineParser, readLines } from './formats/lines.ts';
-import { readNested } from './formats/nested.ts';
 import { propertiesParser } from './formats/properties.ts';
 import { sampleTsv, tsvParser } from './formats/tsv.ts';
 import { readYaml } from './formats/yaml-worker.ts';
+import { chooseZeroCheck, refuseZeros } from './formats/zeros.ts';
 import { GzipError } from './gzip.ts';
 import { formatAdvice, unpackedName } from './import-advice.ts';
 import type { ImportByteSource } from './import-source.ts';
@@ -42,6 +42,9 @@ export interface ReadOptions extends TableOptions {
   readonly separator: string | null;
   readonly raw: boolean;
   readonly flatten: boolean;
+  /** The number of the YAML document. Null if the file must have only one. */
+  readonly document: number | null;
+  readonly prunes: boolean;
   readonly prefix: string;
   /** The flags of the command, which advice repeats. */
   readonly flagWords?: readonly string[];
@@ -59,7 +62,7 @@ export interface ImportReader {
 }
 
 export function readOptions(flags: ProgramFlags['import']): ReadOptions {
-  const { format, raw, flatten, skipBad, headerRows } = flags;
+  const { format, raw, flatten, document, skipBad, headerRows } = flags;
   const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
   if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
     throw new UsageError(`--separator cannot be "${separator}"`, { next: 'write one character, or tab' });
@@ -70,7 +73,7 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
   }
   const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
   const prefix = flags.fullKeys ? '' : (flags.prefix ?? '');
-  return { format, encoding, separator, raw, flatten, prefix, columns, headerRows, skipBad };
+  return { format, encoding, separator, raw, flatten, document, prunes: flags.prune, prefix, columns, headerRows, skipBad };
 }
 
 function encodingName(label: string): string {
@@ -106,6 +109,7 @@ export async function openReader(path: string, source: ImportByteSource, options
   // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
   if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) extra.push('header');
   if (options.flatten) extra.push('flatten');
+  if (options.document !== null) extra.push(`document ${options.document}`);
   return {
     format,
     encoding,
@@ -116,10 +120,12 @@ export async function openReader(path: string, source: ImportByteSource, options
   };
 }
 
-function refuseUnusedOptions(format: ImportFormat, { raw, flatten, columns, separator, headerRows }: ReadOptions): void {
+function refuseUnusedOptions(format: ImportFormat, options: ReadOptions): void {
+  const { raw, flatten, document, columns, separator, headerRows } = options;
   const rules: readonly (readonly [boolean, readonly ImportFormat[], string])[] = [
     [raw, ['tsv', 'env'], '--raw is for TSV and .env'],
     [flatten, ['yaml', 'json'], '--flatten is for YAML and JSON'],
+    [document !== null, ['yaml'], '--document is for YAML'],
     [hasNames(columns), ['csv', 'tsv'], '--key-column and --value-column are for CSV and TSV'],
     [headerRows !== null, ['csv', 'tsv'], '--header-rows is for CSV and TSV'],
     [separator !== null, ['csv'], '--separator is for CSV'],
@@ -140,10 +146,12 @@ async function openParser(
   options: ReadOptions,
 ): Promise<{ readonly batches: Batches; readonly warning?: ImportWarning | null; readonly hasPlainHeader?: boolean }> {
   const bytes = source.bytes(markBytes);
-  const text = decode(bytes, encoding);
+  const zeroCheck = chooseZeroCheck(format, options.prunes);
+  const decoded = decode(bytes, encoding);
+  const text = zeroCheck === null ? decoded : refuseZeros(decoded, zeroCheck);
   const lineEnd = sample.text.includes('\r') && !sample.text.includes('\n') ? '\r' : '\n';
   const lines = (parser: LineParser): Batches =>
-    readLines(encoding === 'utf-8' ? bytes : toUtf8(text), parser, lineEnd, markBytes);
+    readLines(encoding === 'utf-8' && zeroCheck === null ? bytes : toUtf8(text), parser, lineEnd, markBytes);
   switch (format) {
     case 'backup':
       return { batches: (await import('./formats/backup.ts')).readBackup(source.bytes(0)) };
@@ -168,9 +176,9 @@ async function openParser(
       return { batches: readCsv(text, table, options), warning: findWarning(table, options) };
     }
     case 'yaml':
-      return { batches: readNested(withLineFeeds(text), (whole) => readYaml(whole, options.flatten)) };
+      return { batches: readYaml(withLineFeeds(text), options) };
     default:
-      if (options.flatten) return { batches: readNested(text, flattenJson) };
+      if (options.flatten) return { batches: readFlatJson(text) };
       return { batches: readJson(text, format, format !== 'json' && isSequence(sample)) };
   }
 }

@@ -8,6 +8,7 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import type { ImportPosition } from './checkpoint.ts';
 import { excerpt } from './formats/items.ts';
 import type { ImportReader } from './import-reader.ts';
+import { printWarnings, warnOfMissingSlash } from './import-warnings.ts';
 import type { Importer } from './importer.ts';
 import { describeBad, type Tally } from './tally.ts';
 
@@ -20,7 +21,11 @@ export interface ImportSummaryInput {
   readonly elapsedMs: number;
 }
 
-export async function printImportSummary({ io, globals }: CliCommandInvocation, result: ImportSummaryInput): Promise<number> {
+export async function printImportSummary(
+  invocation: CliCommandInvocation<'import'>,
+  result: ImportSummaryInput,
+): Promise<number> {
+  const { io, globals } = invocation;
   const { importer, tally, reader, start, elapsedMs } = result;
   const { imported, failure, position } = importer;
   const failed = failure === null ? null : commandResultFromError(failure, true);
@@ -29,6 +34,7 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
   const rate = (imported / elapsedMs) * 1_000;
   const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
   const lines = [`${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`, ...tally.lines()];
+  const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
     imported,
     ...tally.json(),
@@ -39,7 +45,9 @@ export async function printImportSummary({ io, globals }: CliCommandInvocation, 
     seconds: elapsedMs / 1_000,
     rate: Math.round(rate),
     ...(error && { error: error.outcome === 'unknown' ? { ...error, next: 'repeat the import' } : error }),
+    ...(warnings.length > 0 && { warnings }),
   });
+  printWarnings(invocation, warnings);
   if (!complete) io.err.write(`${escapeForTerminal(stopText(result))}\n`);
   return failed?.exit ?? (complete ? 0 : 1);
 }

@@ -7,7 +7,8 @@ import type { PlannedChange } from '../commands/keys/change/plan.ts';
 import type { PrunePlan } from '../commands/keys/change/prune-plan.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { repeatLine } from '../terminal/repeat-line.ts';
-import { excerpt } from './formats/items.ts';
+import { excerpt, type ImportFormat } from './formats/items.ts';
+import { isTable, ZERO_RUN } from './formats/zeros.ts';
 
 const MAX_NAMED_KEYS = 5;
 
@@ -61,6 +62,22 @@ export function warnOfMismatch({ flags }: Invocation, plan: PrunePlan, records: 
     warnings.push(`an object of the file replaces the keys under ${listSome(folders)} with one value in JSON${hint}`);
   }
   return warnings;
+}
+
+export function warnOfOtherDocuments(plan: PrunePlan, otherKeys: ReadonlySet<string>): readonly string[] {
+  const shared = deletedKeysOf(plan).filter((key) => otherKeys.has(key));
+  if (shared.length === 0) return [];
+  return [`--prune deletes ${listSome(shared)}, which another document of the file has; give each document its own prefix`];
+}
+
+/** An export writes the zeros of a key or value into a table as they are, so they do not prove that the file is damaged. */
+export function warnOfZeros(format: ImportFormat, plan: PrunePlan, records: Records): readonly string[] {
+  if (!isTable(format) || deletedKeysOf(plan).length === 0) return [];
+  const suspects = plan.changes
+    .map(({ key }) => key)
+    .filter((key) => records.has(key) && `${key}\t${records.get(key)}`.includes(ZERO_RUN));
+  if (suspects.length === 0) return [];
+  return [`the file has a run of zero bytes at ${listSome(suspects)}; if it is damaged, the deleted keys may have stood there`];
 }
 
 function findReplacedFolder(deletedKey: string, records: Records): string | null {

@@ -20,6 +20,8 @@ type Invocation = CliCommandInvocation<'import'>;
 export interface PruneRecords {
   /** The values by their whole keys. */
   readonly records: ReadonlyMap<string, string>;
+  /** The whole keys that the other documents of a YAML file would give. */
+  readonly otherKeys: ReadonlySet<string>;
   readonly tally: Tally;
 }
 
@@ -30,6 +32,8 @@ export async function readPruneRecords(
   signal: AbortSignal,
 ): Promise<PruneRecords> {
   const records = new Map<string, string>();
+  const otherKeys = new Set<string>();
+  const addedPrefix = invocation.flags.fullKeys ? '' : (invocation.flags.prefix ?? '');
   const tally = new Tally(false, () => {});
   let bytes = 0;
   let first: (ImportRecord & Place) | null = null;
@@ -39,6 +43,7 @@ export async function readPruneRecords(
       // An interruption cuts the last record short.
       if (signal.aborted) break;
       refuseIfIncomplete(item, tally);
+      if (item.type === 'note') for (const key of item.otherKeys ?? []) otherKeys.add(addedPrefix + key);
       if (item.type !== 'record') continue;
       first ??= item;
       checkRecord(invocation, item);
@@ -58,7 +63,7 @@ export async function readPruneRecords(
     throw new Error('the file holds no records, so nothing was written; to delete all keys of a prefix, use del --prefix');
   // With --flatten, one section among others may have the name of the prefix.
   if ([...records.keys()].every((key) => repeatsPrefix(invocation, key))) throw repeatedPrefixError(invocation, first);
-  return { records, tally };
+  return { records, otherKeys, tally };
 }
 
 function refuseIfIncomplete(item: Item, { stoppedBy }: Tally): void {

@@ -18,7 +18,16 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import type { ImportReader } from './import-reader.ts';
-import { effectOf, findRefusal, refuseNeighbours, warnOfMismatch, warnOfOtherWriters } from './prune-checks.ts';
+import { printWarnings, warnOfMissingSlash } from './import-warnings.ts';
+import {
+  effectOf,
+  findRefusal,
+  refuseNeighbours,
+  warnOfMismatch,
+  warnOfOtherDocuments,
+  warnOfOtherWriters,
+  warnOfZeros,
+} from './prune-checks.ts';
 import { readPruneRecords } from './prune-records.ts';
 
 /** Deletions are listed without a limit. */
@@ -73,13 +82,18 @@ export async function prune(
     throw new UsageError(`--prune needs all keys of the prefix, but ${limited}`, {
       next: 'use a longer prefix, or another token',
     });
-  const { records, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
+  const { records, otherKeys, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
   const readPlan = (): Promise<PrunePlan> =>
     noticeIfSlow(invocation, planPrune(requireTransactionalStore(context), prefix, records, options));
   const plan = await readPlan();
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
-  const mismatches = warnOfMismatch(invocation, plan, records);
+  const mismatches = [
+    ...warnOfMissingSlash(invocation, tally),
+    ...warnOfMismatch(invocation, plan, records),
+    ...warnOfOtherDocuments(plan, otherKeys),
+    ...warnOfZeros(reader.format, plan, records),
+  ];
   printWarnings(invocation, mismatches);
   const refusal = findRefusal(invocation, plan, loss);
   if (refusal !== null && !flags.dryRun) throw refusal;
@@ -121,10 +135,6 @@ export async function prune(
   printWarnings(invocation, otherWrites);
   if (failure !== null) io.err.write(`raftkv-tui: ${escapeForTerminal(failure.text)}\n`);
   return failure?.exit ?? 0;
-}
-
-function printWarnings({ io }: Invocation, warnings: readonly string[]): void {
-  for (const warning of warnings) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
 }
 
 function noticeIfSlow<T>({ io, globals }: Invocation, step: Promise<T>, progress?: ProgressBar): Promise<T> {

@@ -289,6 +289,24 @@ describe('gzip', () => {
     expect([exit, err, stored()]).toEqual([1, expect.stringMatching(/cut off.*--prune needs every record/), {}]);
   });
 
+  describe.each([1, 100, 1_000_000])('with zero bytes, in pieces of %i bytes', (size) => {
+    const member = gzipSync('A=1\n'.repeat(50_000));
+    const zeros = Buffer.alloc(200 - (member.length % 100));
+    const open = (...parts: Buffer[]): ReturnType<typeof openImportSource> => {
+      const whole = Buffer.concat(parts);
+      const pieces = Array.from({ length: Math.ceil(whole.length / size) }, (_, i) => whole.subarray(i * size, (i + 1) * size));
+      return openImportSource('-', null, Readable.from(pieces), new AbortController().signal);
+    };
+
+    it('may end with them', async () => {
+      expect((await open(member, member, zeros)).head.length).toBe(400_000);
+    });
+
+    it('is damaged if a member follows them', async () => {
+      await expect(open(member, zeros, member)).rejects.toThrow('more data follow after zero bytes');
+    });
+  });
+
   it('is not assumed from the name', async () => {
     await run('a.csv.gz', '{"key":"a","value":"1"}\n');
     expect(stored()).toEqual({ a: '1' });
@@ -314,4 +332,11 @@ it.each([
   expect((await run('a.json', '{"db":{"host":"a"},"":1}', ...first)).exit).toBe(1);
   expect((await run('a.json', null, ...second)).err).toContain('different options');
   expect(stored()).toMatchObject(expected);
+});
+
+it('resumes the import of a YAML document only under its own number', async () => {
+  await run('a.yaml', 'a: 1\n"": bad\n---\nb: 2\n"": bad\n', '--document', '1');
+  expect((await run('a.yaml', null, '--document', '2')).err).toContain('different options');
+  expect((await run('a.yaml', null, '--document', '2', '--skip-bad')).err).toContain('continuing after line 4');
+  expect(stored()).toEqual({ a: '1', b: '2' });
 });

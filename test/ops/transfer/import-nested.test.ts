@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { NESTED_LIMITS } from '../../../src/ops/transfer/formats/nested.ts';
 import { MIN_THREAD_CHARACTERS } from '../../../src/ops/transfer/formats/yaml-worker.ts';
 import { cli, type Run } from '../../cli/fake-io.ts';
@@ -50,6 +50,7 @@ it.each<[string, string | Buffer]>([
   ['tabs.yaml', SETTINGS.replaceAll(': ', ':\t')],
   ['comments.yaml', `# a, b=c\n\n${SETTINGS.replace(/[\d:]$/gm, '$& # note')}# end`],
   ['markers.yaml', `%YAML 1.1\n---\n${SETTINGS}...\n`],
+  ['dividers.yaml', `---\n# licence\n---\n${SETTINGS}---\n...\n---`],
   ['large.yaml', SETTINGS + '#'.repeat(MIN_THREAD_CHARACTERS)],
   ['packed.yaml.gz', gzipSync(SETTINGS)],
   ['flow.yaml', '{version: 1.10, office: {zip: 01234, motto: "Grüezi\\n# mitenand\\n", rooms: [1, a b], country: no}}'],
@@ -92,7 +93,8 @@ function chainAliases(levels: number, width: number, first = 'x'): string {
 }
 
 it.each<[string, string, string | Buffer]>([
-  ['a.yaml', 'line 2: a second YAML document', 'a: 1\n---\nb: 2'],
+  ['a.yaml', 'line 2: the file has 2 YAML documents', 'a: 1\n---\nb: 2'],
+  ['a.yaml', 'line 2: the file is damaged', 'a: 1\n# com\0\0\0\0'],
   ['a.yaml', 'line 2: the tag "!Ref"', 'a: 1\nb: !Ref x'],
   ['a.yaml', 'line 2: the tag "!!set"', 'a: 1\nb: !!set\n  ? x'],
   ['a.yaml', 'line 3: the tag "!!binary"', '%YAML 1.1\n---\nb: !!binary aGk='],
@@ -138,4 +140,60 @@ it('does not print the file if the environment has LOG_STREAM', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const { keys } = await importFile('a.yaml', 'password: secret');
   expect([keys, print.mock.calls, process.env['LOG_STREAM']]).toEqual([{ password: 'secret' }, [], 'deployments']);
+});
+
+describe('--document', () => {
+  const PROFILES =
+    '---\n---\ndb: {password: secret}\n---\n# empty\n---\n\nprofile: prod\ndb: {host: b}\n---\nb: !Ref x\n---\nsecret\n';
+  const LIST =
+    '1 (line 3, first key "db"), 2 (line 8, first key "profile"), 3 (line 11, first key "b"), 4 (line 13, a single value)';
+
+  it.each([0, MIN_THREAD_CHARACTERS])('reads only that document, with %i characters of comment', async (length) => {
+    const { exit, keys } = await importFile('a.yaml', PROFILES + '#'.repeat(length), '--flatten', '--document', '2');
+    expect([exit, keys]).toEqual([0, { profile: 'prod', 'db/host': 'b' }]);
+  });
+
+  it.each([
+    ['a.yaml', PROFILES, [], `choose one with --document N: ${LIST};`],
+    ['a.yaml', PROFILES, ['--document', '5'], `has 4 YAML documents: ${LIST};`],
+    ['a.yaml', PROFILES, ['--document', '3'], 'line 11: the tag "!Ref"'],
+    ['a.yaml', PROFILES, ['--document', '0'], '--document'],
+    ['a.yaml', 'a: 1\n---\n]\n---\nb: 2', ['--document', '1'], 'line 3: not valid YAML'],
+    ['a.yaml', '---\n', ['--document', '1'], 'has 0 YAML documents;'],
+    ['a.json', '{"a": 1}', ['--document', '1'], '--document is for YAML'],
+  ])('refuses %s with %j and %j, and shows no value', async (name, content, flags, cause) => {
+    const { exit, err, keys } = await importFile(name, content, ...flags);
+    expect([exit > 0, err, keys]).toEqual([true, expect.stringContaining(cause), {}]);
+    expect(err).not.toContain('secret');
+  });
+});
+
+it.each([
+  ['a.yaml', `a: "\${X}"`, ['variable']],
+  ['a.yaml', 'a: <%= x %>', ['variable']],
+  ['a.yaml', "a: '{{ x }}'", ['variable']],
+  ['a.yaml', 'a: ["{{ x }}"]', ['list', 'variable']],
+  ['a.yaml', 'a: ~', ['null']],
+  ['a.yaml', 'a: "~"\nb: 5$ {x}\nc: [{d: {e: 1}}]', ['list']],
+  ['a.json', `{"a": "\${X}", "b": null, "c": "null"}`, ['variable', 'null']],
+  ['a.properties', `a=\${X}`, ['variable']],
+  ['a.env', 'A="{{ x }}"', ['variable']],
+])('remarks on %s with %j', async (name, content, kinds) => {
+  const { out } = await importFile(name, content, '--json', ...(name === 'a.json' ? ['--flatten'] : []));
+  expect(JSON.parse(out).remarks).toMatchObject(kinds.map((kind) => ({ kind, records: 1 })));
+});
+
+it.each([
+  ['db: {host: a}', '--flatten --prefix shop', ['"shopdb/host"; for a folder, write --prefix "shop/"']],
+  ['db: {host: a}', '--flatten --prefix shop --dry-run', ['"shop/"']],
+  ['port: 1', '--prefix config/shop', ['"config/shop/"']],
+  ['/port: 1', '--prefix config/shop', []],
+  ['42: a', '--prefix user', []],
+  ['port: 1', '--flatten --prefix SHOP_', []],
+  ['', '--flatten --prefix shop', []],
+])('warns of a missing slash only where it is due: %j with %s', async (content, flags, expected) => {
+  const { exit, out, err } = await importFile('a.yaml', content, '--json', ...flags.split(' '));
+  const { warnings = [] } = JSON.parse(out);
+  expect([exit, warnings]).toEqual([0, expected.map((text) => expect.stringContaining(text))]);
+  expect(err).toBe(warnings.map((text: string) => `warning: ${text}\n`).join(''));
 });

@@ -194,3 +194,43 @@ it('exports no key with a lease under --skip-leased, even if they fill a page', 
   expect(await run('export - --skip-leased --format csv')).toMatchObject({ out: 'key,value\nz,1\n', err });
   expect(await run('export - --skip-leased --format json --prefix lock/')).toMatchObject({ out: '{\n}\n', err });
 });
+
+describe('a run of zero bytes', () => {
+  const ZEROS = '\0'.repeat(16);
+
+  it.each([
+    ['yaml', `A: ol${ZEROS}`, 'line 1: the file is damaged'],
+    ['env', `A=1\r\n# com${ZEROS}\r\nC=3\r\n`, 'line 2: the file is damaged'],
+    ['properties', `A=ol${ZEROS}`, 'line 1: the file is damaged'],
+    ['tsv', `A\t1\nB\tol${ZEROS}`, 'line 2: the file is damaged'],
+    ['csv', `key,value\nA,ol${ZEROS}`, 'line 2: the file is damaged'],
+    ['ndjson', `{"key":"A","value":"1"}\n${ZEROS}`, 'line 2'],
+    ['json', `{"A":"ol${ZEROS}ue"}`, 'line 1'],
+  ])('refuses %s', async (format, input, cause) => {
+    const { prune, contents } = await storeWith(OLD);
+    expect(await prune(input, `--format ${format}`)).toMatchObject({ exit: 1, err: expect.stringContaining(cause) });
+    expect(await contents()).toBe(UNCHANGED);
+  });
+
+  it('gets a warning within a table, where an export may have written it', async () => {
+    const { prune } = await storeWith(OLD);
+    const input = `A\t1\nB\t${ZEROS}\n`;
+    expect(await prune(input, '--format tsv')).toMatchObject({ exit: 0, err: expect.stringContaining('zero bytes at "app/B"') });
+    expect(await prune(input, '--format tsv')).toMatchObject({ exit: 0, err: '' });
+  });
+});
+
+it('warns if it deletes keys that another YAML document has', async () => {
+  const { prune, contents } = await storeWith(OLD);
+  const input = 'x: *missing\n---\nA: 1\nB: 2\n---\nA: 9\n';
+  const { exit, out } = await prune(input, '--format yaml --document 3 --json');
+  expect([exit, JSON.parse(out).warnings]).toEqual([0, [expect.stringContaining('deletes "app/B", which another document')]]);
+  expect(await contents()).toBe('app/A=9 apple=x');
+  expect(await prune(input, '--format yaml --document 3')).toMatchObject({ exit: 0, err: '' });
+});
+
+it('warns of a prefix without its slash', async () => {
+  const { run, contents } = await storeWith({});
+  expect((await run('import - --prune --flatten --prefix shop', '{"db":{"host":"a"}}')).err).toContain('--prefix "shop/"');
+  expect(await contents()).toBe('shopdb/host=a');
+});

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { threadModuleUrl } from '../../../base/package-files.ts';
+import { THREAD_LIMITS } from '../../../base/thread-limits.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
 import type { WindowedVerdict } from '../../../check/windows.ts';
 import type { CheckRequest, HistoryVerdict } from './check-thread.ts';
@@ -45,7 +46,7 @@ export class CheckWorker {
 
   #start(): Worker {
     const thread = new Worker(threadModuleUrl('ops/cluster/watch/check-thread'), {
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+      resourceLimits: { ...THREAD_LIMITS, maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
     thread.on('message', (verdict: unknown) => {
       if (thread !== this.#thread) return;

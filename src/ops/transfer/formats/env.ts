@@ -5,7 +5,7 @@
 import { parseEnv } from 'node:util';
 import { fatal, type Parsed, problem, record } from './items.ts';
 import type { LineParser } from './lines.ts';
-import { remarkIf } from './remarks.ts';
+import { remarkIf, TEMPLATE } from './remarks.ts';
 
 const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=#"']+)(?<!\+)\s*=(.*)$/s;
 /** An empty line, a comment, or `export NAME`. */
@@ -43,7 +43,7 @@ function parsePlain(name: string, source: string, isExported: boolean): Parsed {
   }
   return record(name, value.trim(), [
     ...remarkIf(comment !== undefined, 'comment', name),
-    ...remarkIf(EXPANSION.test(value), 'variable', name),
+    ...remarkIf(EXPANSION.test(value) || TEMPLATE.test(value), 'variable', name),
   ]);
 }
 
@@ -60,6 +60,6 @@ function parseQuoted(name: string, source: string, quote: string): Parsed {
   const value = parseEnv(`V=${source.slice(0, end)}\n`)['V'] ?? '';
   return record(name, value, [
     ...remarkIf(value !== typed.value, 'newline', name),
-    ...remarkIf(quote !== "'" && EXPANSION.test(value), 'variable', name),
+    ...remarkIf((quote !== "'" && EXPANSION.test(value)) || TEMPLATE.test(value), 'variable', name),
   ]);
 }

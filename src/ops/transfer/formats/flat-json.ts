@@ -1,14 +1,28 @@
 /** Reads a JSON object with --flatten. Like json.ts, it keeps every value but a string exactly as it is written. */
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { countLineEnds } from './decode.ts';
-import { excerpt, UnreadableError } from './items.ts';
+import { excerpt, type Item, UnreadableError } from './items.ts';
 import { JsonSplitter, splitMember } from './json-splitter.ts';
-import { type AddLeaf, collectLeaves, describeExcess, duplicateError, type Leaf, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
-import { remarkIf } from './remarks.ts';
+import {
+  type AddLeaf,
+  batchLeaves,
+  collectLeaves,
+  describeExcess,
+  duplicateError,
+  type Leaf,
+  NESTED_LIMITS,
+  readWhole,
+  TOO_DEEP,
+} from './nested.ts';
+import { PLACEHOLDER, type Remark, remarkIf } from './remarks.ts';
 
 const OBJECT_WITH_MEMBERS = /^\{(?!\s*\}$)/;
 
-export function flattenJson(text: string): readonly Leaf[] {
+export async function* readFlatJson(source: AsyncIterable<string>): AsyncGenerator<readonly Item[]> {
+  yield* batchLeaves(flattenJson(await readWhole(source)));
+}
+
+function flattenJson(text: string): readonly Leaf[] {
   if (/^\s*\[/.test(text)) throw new UnreadableError('--flatten needs an object, but the file is an array', 1);
   const excess = findJsonComplexityProblem(text, NESTED_LIMITS);
   if (excess === 'too-deep') throw new UnreadableError(TOO_DEEP, 1);
@@ -32,8 +46,16 @@ function addMembers(object: string, folder: string, firstLine: number, add: AddL
     if (OBJECT_WITH_MEMBERS.test(source)) {
       const beforeValue = part.text.trim().slice(0, -source.length);
       addMembers(source, `${key}/`, line + countLineEnds(beforeValue), add);
-    } else add({ key, value: readValue(source, key, line), line, remarks: remarkIf(source.startsWith('['), 'list', key) });
+    } else add({ key, value: readValue(source, key, line), line, remarks: remarksOn(key, source) });
   }
+}
+
+function remarksOn(key: string, source: string): readonly Remark[] {
+  return [
+    ...remarkIf(source.startsWith('['), 'list', key),
+    ...remarkIf(source === 'null', 'null', key),
+    ...remarkIf(PLACEHOLDER.test(source), 'variable', key),
+  ];
 }
 
 function readValue(source: string, key: string, line: number): string {

@@ -55,18 +55,13 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
   return [...byKey.values()];
 }
 
-/** `parse` gets the whole text, and throws an UnreadableError to refuse it. */
-export async function* readNested(
-  source: AsyncIterable<string>,
-  parse: (text: string) => readonly Leaf[] | Promise<readonly Leaf[]>,
-): AsyncGenerator<readonly Item[]> {
-  const leaves = await parse(await readWhole(source));
+export function* batchLeaves(leaves: readonly Leaf[]): Generator<readonly Item[]> {
   for (let at = 0; at < leaves.length; at += BATCH_RECORDS) yield leaves.slice(at, at + BATCH_RECORDS).map(toItem);
 }
 
 const toItem = ({ key, value, line, remarks }: Leaf): Item => ({ line, end: 0, ...record(key, value, remarks) });
 
-async function readWhole(source: AsyncIterable<string>): Promise<string> {
+export async function readWhole(source: AsyncIterable<string>): Promise<string> {
   const pieces: string[] = [];
   let bytes = 0;
   for await (const piece of source) {

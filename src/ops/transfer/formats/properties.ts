@@ -2,7 +2,7 @@
 import { parseLines } from 'dot-properties';
 import { findEscapeProblem, problem, record } from './items.ts';
 import type { LineParser } from './lines.ts';
-import { remarkIf } from './remarks.ts';
+import { PLACEHOLDER, remarkIf } from './remarks.ts';
 
 export const propertiesParser: LineParser = {
   continues: (line, isFirst) => {
@@ -25,6 +25,7 @@ export const propertiesParser: LineParser = {
       ...remarkIf(/[ \t]$/.test(value), 'spaces'),
       ...remarkIf(/^(["']).*\1$/.test(value), 'quoted-value', key),
       ...remarkIf(value === '' && !/[=:]/.test(text), 'no-value'),
+      ...remarkIf(PLACEHOLDER.test(value), 'variable', key),
     ]);
   },
 };

@@ -11,6 +11,7 @@ export const REMARKS = {
   spaces: 'spaces around a key or value are read as text',
   comment: 'the text from " #" on is a comment; put the value in quotes to keep it',
   'no-value': 'no value was given, and an empty one is stored',
+  null: 'a null is stored as text, just as it is written; for an empty value, write ""',
   lease: 'the key had a lease, and is imported without one: it does not expire',
   'new-lease': 'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
@@ -36,6 +37,11 @@ export interface Remark {
   /** The keys, members or columns concerned. */
   readonly names: readonly string[];
 }
+
+/** The opening of a placeholder in Jinja, Go or ERB templates. */
+export const TEMPLATE = /\{[{%]|<%/;
+/** A template's placeholder, or a variable as Spring and Compose write it. */
+export const PLACEHOLDER = new RegExp(`\\$\\{|${TEMPLATE.source}`);
 
 export const remarkIf = (holds: boolean, kind: RemarkKind, ...names: string[]): Remark[] => (holds ? [{ kind, names }] : []);
 

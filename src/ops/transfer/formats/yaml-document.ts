@@ -1,5 +1,5 @@
-/** Parses one YAML document with the package yaml. Its failsafe schema keeps every scalar as it is written. */
-import { Composer, CST, type Document, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from 'yaml';
+/** Parses the documents of a YAML file with the package yaml. Its failsafe schema keeps every scalar as it is written. */
+import { Composer, CST, isScalar, Lexer, LineCounter, type ParsedNode, Parser, type YAMLError } from 'yaml';
 import { countLineEnds } from './decode.ts';
 import { excerpt, MAX_RECORD_LENGTH, shorten, UnreadableError } from './items.ts';
 import { describeExcess, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
@@ -7,7 +7,11 @@ import { describeExcess, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
 export type LineFinder = (offset: number) => number;
 
 export interface YamlDocument {
-  readonly root: ParsedNode | null;
+  readonly root: ParsedNode;
+  /** The line of its `---`, if it has one. */
+  readonly startLine: number;
+  /** An unsupported tag refuses only the document that has it. */
+  readonly tagError: UnreadableError | null;
   readonly lineAt: LineFinder;
 }
 
@@ -32,18 +36,35 @@ const MAX_PARSER_STACK = NESTED_LIMITS.depth + 2;
 const LEADING_UNICODE_SPACE = /^(?! )\p{Zs}/u;
 const SEPARATING_UNICODE_SPACE = /^(?: *-?|[^:#]*:)(?! )(\p{Zs})/u;
 
-/** Throws an UnreadableError for anything but one valid document. */
-export function parseYamlDocument(text: string): YamlDocument {
+/** Returns the documents that are not empty. A syntax error in any of them throws an UnreadableError. */
+export function parseYamlDocuments(text: string): readonly YamlDocument[] {
   refuseExcess(text);
   using _quiet = suspendDiagnostics();
   const lines = new LineCounter();
   const lineAt: LineFinder = (offset) => lines.linePos(offset).line;
-  const [document, second] = new Composer(OPTIONS).compose(parseTokens(text, lines), true, text.length);
-  const error = document && findError(document);
-  if (error !== undefined) throw new UnreadableError(describeError(error, text), lineAt(error.pos[0]));
-  if (second !== undefined)
-    throw new UnreadableError('a second YAML document begins here: put each one in a file of its own', lineAt(second.range[0]));
-  return { root: document?.contents ?? null, lineAt };
+  const toUnreadable = (error: YAMLError): UnreadableError =>
+    new UnreadableError(describeError(error, text), lineAt(error.pos[0]));
+
+  const documents: YamlDocument[] = [];
+  for (const { contents, errors, warnings, range } of new Composer(OPTIONS).compose(
+    parseTokens(text, lines),
+    true,
+    text.length,
+  )) {
+    const [error] = errors;
+    if (error !== undefined) throw toUnreadable(error);
+    if (contents === null || isBlank(contents)) continue;
+
+    const tagWarning = warnings.find(isAboutTag);
+    const tagError = tagWarning === undefined ? null : toUnreadable(tagWarning);
+    documents.push({ root: contents, startLine: lineAt(range[0]), tagError, lineAt });
+  }
+  return documents;
+}
+
+/** Generators end a file with `---`, and a licence may stand between two of them. */
+function isBlank(root: ParsedNode): boolean {
+  return isScalar(root) && root.type === 'PLAIN' && root.source === '' && root.tag === undefined;
 }
 
 /** Counting is quick and takes no memory, whereas the parser keeps an object for each token, and for each line of a scalar. */
@@ -103,10 +124,6 @@ function preferSingleQuotes(token: string): string {
 }
 
 const isAboutTag = ({ code }: YAMLError): boolean => code === 'TAG_RESOLVE_FAILED' || code === 'BAD_COLLECTION_TYPE';
-
-function findError({ errors, warnings }: Document.Parsed): YAMLError | undefined {
-  return errors[0] ?? warnings.find(isAboutTag);
-}
 
 function describeError(error: YAMLError, text: string): string {
   const [start, end] = error.pos;

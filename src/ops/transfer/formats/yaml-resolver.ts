@@ -27,7 +27,7 @@ interface Anchor {
 const EMPTY: YamlValue = { type: 'plain', text: '' };
 
 /**
- * Resolves the aliases and merge keys of a document, in one call of `resolve` with its root. An alias shares the value of its
+ * Resolves the aliases and merge keys of a document, in a call of `resolve` with its root. An alias shares the value of its
  * anchor, but counts like a copy. A file that would expand beyond the limits is therefore refused before it expands.
  */
 export class YamlResolver {

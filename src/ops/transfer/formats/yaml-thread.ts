@@ -1,19 +1,18 @@
 /** The thread in which yaml-worker.ts parses one large file. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { type ImportWarning, UnreadableError } from './items.ts';
-import type { Leaf } from './nested.ts';
-import { parseYaml } from './yaml.ts';
+import { parseYaml, type YamlContents, type YamlOptions } from './yaml.ts';
 
 export interface YamlRequest {
   readonly text: string;
-  readonly flatten: boolean;
+  readonly options: YamlOptions;
 }
 
-export type YamlResponse = { readonly leaves: readonly Leaf[] } | { readonly refusal: ImportWarning };
+export type YamlResponse = YamlContents | { readonly refusal: ImportWarning };
 
-function respond({ text, flatten }: YamlRequest): YamlResponse {
+function respond({ text, options }: YamlRequest): YamlResponse {
   try {
-    return { leaves: parseYaml(text, flatten) };
+    return parseYaml(text, options);
   } catch (error) {
     if (!(error instanceof UnreadableError)) throw error;
     return { refusal: { line: error.line, message: error.message } };

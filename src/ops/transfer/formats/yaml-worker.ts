@@ -6,25 +6,40 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { threadModuleUrl } from '../../../base/package-files.ts';
-import { UnreadableError } from './items.ts';
-import { type Leaf, NESTED_LIMITS } from './nested.ts';
+import { THREAD_LIMITS } from '../../../base/thread-limits.ts';
+import { type Item, UnreadableError } from './items.ts';
+import { batchLeaves, NESTED_LIMITS, readWhole } from './nested.ts';
+import type { YamlContents, YamlOptions } from './yaml.ts';
 import type { YamlRequest, YamlResponse } from './yaml-thread.ts';
 
 /** A smaller file is not worth the start of a thread. */
 export const MIN_THREAD_CHARACTERS = 100_000;
 const YOUNG_GENERATION_MB = 8;
 
-export async function readYaml(text: string, flatten: boolean): Promise<readonly Leaf[]> {
-  if (text.length < MIN_THREAD_CHARACTERS) return (await import('./yaml.ts')).parseYaml(text, flatten);
-  const response = await parseInThread({ text, flatten });
+export async function* readYaml(
+  source: AsyncIterable<string>,
+  { flatten, document, prunes }: YamlOptions,
+): AsyncGenerator<readonly Item[]> {
+  const { leaves, otherKeys } = await parse(await readWhole(source), { flatten, document, prunes });
+  yield* batchLeaves(leaves);
+  if (otherKeys.length > 0) yield [{ type: 'note', remarks: [], otherKeys, line: 1, end: 0 }];
+}
+
+async function parse(text: string, options: YamlOptions): Promise<YamlContents> {
+  if (text.length < MIN_THREAD_CHARACTERS) return (await import('./yaml.ts')).parseYaml(text, options);
+  const response = await parseInThread({ text, options });
   if ('refusal' in response) throw new UnreadableError(response.refusal.message, response.refusal.line);
-  return response.leaves;
+  return response;
 }
 
 async function parseInThread(request: YamlRequest): Promise<YamlResponse> {
   const thread = new Worker(threadModuleUrl('ops/transfer/formats/yaml-thread'), {
     workerData: request,
-    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB, maxOldGenerationSizeMb: NESTED_LIMITS.parserHeapMb },
+    resourceLimits: {
+      ...THREAD_LIMITS,
+      maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
+      maxOldGenerationSizeMb: NESTED_LIMITS.parserHeapMb,
+    },
   });
   try {
     const [response] = await once(thread, 'message');

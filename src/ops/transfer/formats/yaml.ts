@@ -1,32 +1,79 @@
 /** Turns a YAML document into records. */
 import { UnreadableError } from './items.ts';
 import { type AddLeaf, collectLeaves, type Leaf, NESTED_LIMITS, TOO_DEEP } from './nested.ts';
-import { type Remark, remarkIf } from './remarks.ts';
-import { parseYamlDocument } from './yaml-document.ts';
+import { PLACEHOLDER, type Remark, remarkIf } from './remarks.ts';
+import { chooseDocument } from './yaml-choice.ts';
+import { parseYamlDocuments, type YamlDocument } from './yaml-document.ts';
 import { type YamlEntries, YamlResolver, type YamlValue } from './yaml-resolver.ts';
 
 const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+const NULL = /^(?:~|null|Null|NULL)$/;
 
-export function parseYaml(text: string, flatten: boolean): readonly Leaf[] {
+export interface YamlOptions {
+  readonly flatten: boolean;
+  readonly document: number | null;
+  readonly prunes: boolean;
+}
+
+export interface YamlContents {
+  readonly leaves: readonly Leaf[];
+  /** The keys of the other documents. They are collected only for --prune. */
+  readonly otherKeys: readonly string[];
+}
+
+export function parseYaml(text: string, { flatten, document, prunes }: YamlOptions): YamlContents {
+  const documents = parseYamlDocuments(text);
+  const chosen = chooseDocument(documents, document);
+  if (chosen === null) return { leaves: [], otherKeys: [] };
+  if (chosen.tagError !== null) throw chosen.tagError;
+
+  const leaves = readLeaves(chosen, new YamlResolver(chosen.lineAt), flatten);
+  const others = prunes ? documents.filter((each) => each !== chosen) : [];
+  return { leaves, otherKeys: collectKeys(others, new YamlResolver(chosen.lineAt), flatten) };
+}
+
+/** The documents share the limits of one. A document that could not be imported has no keys. */
+function collectKeys(documents: readonly YamlDocument[], resolver: YamlResolver, flatten: boolean): readonly string[] {
+  const keys: string[] = [];
+  let characters = 0;
+  for (const document of documents) {
+    if (characters > NESTED_LIMITS.characters) break;
+    try {
+      for (const { key } of readLeaves(document, resolver, flatten)) {
+        keys.push(key);
+        characters += key.length;
+      }
+    } catch (error) {
+      if (!(error instanceof UnreadableError)) throw error;
+    }
+  }
+  return keys;
+}
+
+function readLeaves(document: YamlDocument, resolver: YamlResolver, flatten: boolean): readonly Leaf[] {
   const addEntries = (entries: YamlEntries, folder: string, add: AddLeaf): void => {
     for (const [name, { value, line }] of entries) {
       const key = folder + name;
       if (flatten && value.type === 'mapping' && value.entries.size > 0) addEntries(value.entries, `${key}/`, add);
-      else add({ key, value: 'text' in value ? value.text : toJson(value), line, remarks: remarksOn(key, value) });
+      else add(toLeaf(key, value, line));
     }
   };
-  return collectLeaves((add) => addEntries(readTopLevel(text), '', add));
+  return collectLeaves((add) => addEntries(readTopLevel(document, resolver), '', add));
 }
 
-function readTopLevel(text: string): YamlEntries {
-  const { root, lineAt } = parseYamlDocument(text);
-  const top = new YamlResolver(lineAt).resolve(root);
+function toLeaf(key: string, value: YamlValue, line: number): Leaf {
+  const text = 'text' in value ? value.text : toJson(value);
+  return { key, value: text, line, remarks: [...remarksOn(key, value), ...remarkIf(PLACEHOLDER.test(text), 'variable', key)] };
+}
+
+function readTopLevel({ root, lineAt }: YamlDocument, resolver: YamlResolver): YamlEntries {
+  const top = resolver.resolve(root);
   if (top.type === 'plain' && top.text === '') return new Map();
   if (top.type !== 'mapping') {
     const found = top.type === 'list' ? 'a list' : 'a single value';
     throw new UnreadableError(
       `the file holds ${found}, but import needs a mapping, such as "name: value"`,
-      lineAt(root?.range[0] ?? 0),
+      lineAt(root.range[0]),
     );
   }
   // Aliases can nest values more deeply than the text does.
@@ -54,5 +101,5 @@ function remarksOn(key: string, value: YamlValue): readonly Remark[] {
   if (value.type === 'list') return [{ kind: 'list', names: [key] }];
   if (value.type === 'mapping') return remarkIf(value.entries.size > 0, 'nested', key);
   if (value.type === 'string') return [];
-  return [...remarkIf(value.text === '', 'no-value', key), ...remarkIf(/[${]\{/.test(value.text), 'variable', key)];
+  return [...remarkIf(value.text === '', 'no-value', key), ...remarkIf(NULL.test(value.text), 'null', key)];
 }
