@@ -6,6 +6,9 @@ import { THREAD_LIMITS } from '../../base/thread-limits.ts';
 import { generateSimOptions, type SimOptionOverrides } from '../sim/options.ts';
 import { type SimResult, simulateCluster } from '../sim/run.ts';
 
+/** These threads compile the whole store, which takes more than 12 MiB. */
+const CODE_RANGE_MB = 64;
+
 /** Simulates one seed at a time, on its own thread or on the current one. */
 export interface SimulationWorker {
   run(seed: number): Promise<SimResult>;
@@ -81,7 +84,7 @@ function inlineWorker(overrides: SimOptionOverrides): SimulationWorker {
 function threadWorker(overrides: SimOptionOverrides): SimulationWorker {
   const thread = new Worker(threadModuleUrl('lab/commands/seed-thread'), {
     workerData: overrides,
-    resourceLimits: THREAD_LIMITS,
+    resourceLimits: { ...THREAD_LIMITS, codeRangeSizeMb: CODE_RANGE_MB },
   });
   return {
     run: (seed) =>
