@@ -143,6 +143,7 @@ const ONE_NODE: Scene = {
       before: String.raw`
         echo 'PORT=8080' >.env
         echo 'db: {host: a}' >app.yaml
+        printf 'port: 8080\n---\nport: 80\n' >application.yml
         printf 'Report\nkey,value\na,1\n' >report.csv
         printf 'a\t1\n' >data.tsv
         printf 'id,name\n42,Ann\n' >people.csv
