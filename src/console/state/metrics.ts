@@ -13,6 +13,8 @@ const SECOND_MS = 1_000;
 const MAX_SKIPPED_SECONDS = 3;
 /** One second has too few statuses for an estimate of the latency. */
 const LATENCY_SECONDS = 5;
+/** A single write is seen waiting by one status or by none, so an estimate needs this many busy seconds in a row, and commits. */
+const STEADY_LOAD = { seconds: 3, commits: 10 };
 /**
  * After `gapMs` without a status, as when the console was suspended, it is unknown when the counters grew. The statuses of that
  * time may still arrive for `catchUpMs`.
@@ -30,10 +32,9 @@ export interface MetricsSample {
   readonly writesPerSecond: number | null;
   /** Average number of uncommitted entries in the leader's log during that second. */
   readonly waiting: number;
-  /**
-   * Estimated commit delay in milliseconds by Little's law: waiting entries divided by the commit rate. Null while nothing is
-   * committed.
-   */
+  /** Whether one leader committed entries in that second, or had entries waiting. */
+  readonly isBusy: boolean;
+  /** Estimated commit delay by Little's law: waiting entries divided by the commit rate. Null without steady writes. */
   readonly commitMs: number | null;
   /** The figures of each node that reported in that second. */
   readonly nodes: ReadonlyMap<string, NodeReadings>;
@@ -68,7 +69,7 @@ export interface MetricsHistory {
   } | null;
 }
 
-const UNKNOWN_RATES = { commitsPerSecond: null, writesPerSecond: null, commitMs: null, etcdCallsPerSecond: null };
+const UNKNOWN_RATES = { commitsPerSecond: null, writesPerSecond: null, isBusy: false, commitMs: null, etcdCallsPerSecond: null };
 
 export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
@@ -153,26 +154,27 @@ function sampleOf(
   const commitsPerSecond = open.commit === 0 ? 0 : Math.max(0, commit - open.commit) / seconds;
   const waiting = open.waiting / open.looks;
   // The entries that waited at the old leader are not those that the new one commits.
-  const hasNewLeader = open.leader !== cluster.leader;
-  const recent = earlier
-    .slice(-LATENCY_SECONDS)
-    .filter(({ second, commitMs }) => commitMs !== null && open.second - second < LATENCY_SECONDS);
-  return {
-    second: open.second,
-    commit: open.commit,
-    commitsPerSecond,
-    waiting,
-    commitMs:
-      commitsPerSecond > 0 && !hasNewLeader ? estimateCommitMs(cluster, [...recent, { waiting, commitsPerSecond }]) : null,
-  };
+  const isBusy = (commitsPerSecond > 0 || waiting > 0) && open.leader === cluster.leader;
+
+  const busySeconds = [...listBusySeconds(earlier, open.second), { waiting, commitsPerSecond }];
+  const commitMs = isBusy && commitsPerSecond > 0 ? estimateCommitMs(cluster, busySeconds) : null;
+  return { second: open.second, commit: open.commit, commitsPerSecond, waiting, isBusy, commitMs };
+}
+
+/** The recent busy seconds that lead up to `second` without an idle one between them. */
+function listBusySeconds(earlier: readonly MetricsSample[], second: number): readonly MetricsSample[] {
+  const recent = earlier.slice(-LATENCY_SECONDS).filter((sample) => second - sample.second < LATENCY_SECONDS);
+  return recent.slice(recent.findLastIndex(({ isBusy }) => !isBusy) + 1);
 }
 
 /** Statuses often miss an entry that waits only briefly, but a commit takes at least the syncs of a majority. */
 function estimateCommitMs(
   cluster: ClusterStatus,
   seconds: readonly Pick<MetricsSample, 'waiting' | 'commitsPerSecond'>[],
-): number {
+): number | null {
   const total = (field: 'waiting' | 'commitsPerSecond'): number => seconds.reduce((sum, each) => sum + (each[field] ?? 0), 0);
+  if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits) return null;
+
   const voters = listVoters(cluster);
   const syncs = cluster.nodes.flatMap(({ id, state, status }) =>
     state === 'up' && status !== null && voters.includes(id) ? [status.sync.p50Ms] : [],

@@ -16,7 +16,7 @@ const fold = (looks: readonly (readonly [number, ClusterStatus])[]): MetricsHist
   );
 
 describe('metrics', () => {
-  it('make one sample a second: what left, what waited, and how long by Little’s law', () => {
+  it('make one sample a second: what was committed, and what waited', () => {
     const { samples } = fold([
       [0, at(1_000, 10)],
       [500, at(1_100, 30)],
@@ -25,7 +25,7 @@ describe('metrics', () => {
       [2_100, at(1_200, 0)],
     ]);
     expect(samples.map(({ commitsPerSecond, waiting, commitMs }) => [commitsPerSecond, waiting, commitMs])).toEqual([
-      [200, 20, 100],
+      [200, 20, null],
       [0, 0, null],
     ]);
   });
@@ -33,8 +33,17 @@ describe('metrics', () => {
   it('estimate the latency from several seconds, and never below the sync time of a majority', () => {
     const latencies = (...waiting: number[]) =>
       fold(waiting.map((count, i) => [i * 1_000, at(100 * (i + 1), count)])).samples.map(({ commitMs }) => commitMs);
-    expect(latencies(4, 0, 0)).toEqual([40, 20]);
-    expect(latencies(0, 0)).toEqual([fakeClusterStatus(3).nodes[0]?.status?.sync.p50Ms]);
+    expect(latencies(12, 0, 0, 0, 0)).toEqual([null, null, 40, 30]);
+    expect(latencies(0, 0, 0, 0).at(-1)).toBe(fakeClusterStatus(3).nodes[0]?.status?.sync.p50Ms);
+  });
+
+  it.each([
+    ['single writes', [1, 2, 2, 2, 3, 3, 3, 4]],
+    ['one write a second', [1, 2, 3, 4, 5, 6, 7, 8]],
+    ['short bursts', [1, 500, 900, 900, 1_400, 1_400]],
+  ])('estimate no latency from %s', (_, commits) => {
+    const looks = commits.map((commit, i) => [i * 1_000, at(commit, Number(commits[i + 1] !== commit))] as const);
+    expect(new Set(fold(looks).samples.map(({ commitMs }) => commitMs))).toEqual(new Set([null]));
   });
 
   it('spread what came in one look over a few seconds without one, and show a longer gap', () => {
