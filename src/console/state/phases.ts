@@ -57,7 +57,8 @@ export function addPhase(
   );
   const faults = brief.length === 0 ? cluster.faults : [...cluster.faults, ...brief];
   const last = phases.at(-1);
-  const term = findLeaderNode(cluster)?.status?.term ?? 0;
+  // A leader that this console cannot reach has no status, but its followers know its term.
+  const term = leader === null ? 0 : (findLeaderNode(cluster)?.status?.term ?? cluster.term);
   // One status cannot tell nodes that start from nodes that this console has not asked yet, but an outage before it can.
   const isRestarting = last?.reason != null && term === 0 && cluster.nodes.some(isLoading);
   const phase = {
@@ -85,7 +86,9 @@ function addElection(last: Phase, phase: Phase, cluster: ClusterStatus, { events
   // The clock of another machine may differ from the console's.
   const elected = { ...phase, at: clamp(win?.time ?? phase.at, Math.min(phase.at, Math.max(last.at, previousAt)), phase.at) };
   const former = cluster.nodes.find(({ id }) => id === last.leader);
-  if (last.reason !== null || former === undefined) return [elected];
+  // A leader that this console has never reached may have handed over without an outage.
+  const isOutOfReach = former?.unknown !== undefined && former.status === null;
+  if (last.reason !== null || former === undefined || isOutOfReach) return [elected];
   const campaign = events.findLast(
     ({ node, raft, time }) =>
       time >= last.at && node === phase.leader && raft?.type === 'election' && raft.preVote && raft.term === phase.term,
