@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
-import { groupNodes } from '../../src/console/state/node-groups.ts';
+import { groupNodes, isCut } from '../../src/console/state/node-groups.ts';
 import { whyWritesStop } from '../../src/console/state/outage.ts';
 import { type Moment, RecordingNavigator } from '../../src/console/state/recording-navigator.ts';
 import { toShownStatus } from '../../src/console/state/shown-status.ts';
@@ -102,6 +102,16 @@ const CASES: Readonly<Record<string, Case>> = {
   'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
   'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },
   'a restart that is noticed late': { nodes: 3, hasLinks: true, run: withReturn('kill', 800), shows: /is back/ },
+  'one survivor': {
+    nodes: 3,
+    run: async (simulation) => {
+      await simulation.inject('kill', simulation.firstFollowers[0] as NodeId);
+      await simulation.pass(500);
+      await simulation.inject('kill', simulation.firstLeader);
+      await simulation.pass(3_000);
+    },
+    shows: /has waited for a random time/,
+  },
   'a resumed node': { nodes: 3, hasLinks: true, run: withReturn('pause', 0), shows: /is back/ },
   'a voter that is killed while its vote travels': {
     run: async (simulation) => {
@@ -131,7 +141,7 @@ function* checkStep(simulation: WatchedSimulation, { election, status, wall }: M
   if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
 }
 
-const QUICK_CASES = ['late votes', 'a restarted node', 'many failed terms', 'a fault that ends'];
+const QUICK_CASES = ['late votes', 'a restarted node', 'many failed terms', 'a fault that ends', 'one survivor'];
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
 
@@ -149,6 +159,31 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
   }
   expect(wrong).toEqual([]);
   expect(sentences.join('\n')).toMatch(shows);
+});
+
+it.each([
+  ['alone', false],
+  ['beside another fault', true],
+])('draws the wall of a played election exactly until a partition heals %s', async (_, hasOtherFault) => {
+  for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
+    const simulation = await WatchedSimulation.open(seed, { nodes: 3, hasLinks: true });
+    const { env, recording } = simulation;
+    if (hasOtherFault) await simulation.setLinks(() => '--delay 1ms');
+    await simulation.pass(500);
+    const groups = env.driver.status().nodes.map(({ id }) => [id]);
+    const { fault } = await env.run(env.driver.act({ type: 'partition', groups, forMs: null }));
+    await simulation.pass(5_000);
+    await simulation.heal(fault);
+    await simulation.awaitElection();
+
+    const moments = listMoments(new RecordingNavigator(recording), 'play');
+    const isHealed = moments.map(({ election }) => election?.steps.some(({ claim }) => claim.kind === 'heal'));
+    const isWhole = moments.map(({ status }) =>
+      status.nodes.every((from) => status.nodes.every((to) => !isCut(status, from.id, to.id))),
+    );
+    expect(new Set(isHealed).size).toBe(2);
+    expect(isWhole, `seed ${seed}`).toEqual(isHealed);
+  }
 });
 
 describe('a log conflict', () => {

@@ -26,7 +26,7 @@ interface Answer {
 }
 
 export type PreVoteCause =
-  | { readonly kind: 'new-cluster' | 'requested' | 'no-leader' | 'shortest-delay' }
+  | { readonly kind: 'new-cluster' | 'requested' | 'no-leader' | 'random-delay' }
   | { readonly kind: 'silence'; readonly leader: NodeId; readonly silenceMs: number };
 
 export type DefeatCause =

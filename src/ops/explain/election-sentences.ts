@@ -183,8 +183,8 @@ function explainPreVote(cause: PreVoteCause): string {
       return 'is told to campaign';
     case 'no-leader':
       return 'has no leader';
-    case 'shortest-delay':
-      return 'has drawn the shortest random delay';
+    case 'random-delay':
+      return 'has waited for a random time';
     case 'silence':
       return `has not heard ${cause.leader} for ${cause.silenceMs} ms`;
   }

@@ -220,7 +220,7 @@ function classifyPreVote(request: Request, { former }: Election): PreVoteCause {
   if (parseElectionReason(request.raft.reason).kind === 'requested') return { kind: 'requested' };
   const loss = findLeaderLoss(request);
   if (loss === null || loss.leader === request.node) return { kind: 'no-leader' };
-  return loss.silenceMs > 0 ? { kind: 'silence', ...loss } : { kind: 'shortest-delay' };
+  return loss.silenceMs > 0 ? { kind: 'silence', ...loss } : { kind: 'random-delay' };
 }
 
 /** Candidacies and votes are shown only for the first and the last term. */

@@ -3,11 +3,13 @@
  * reports, such as new entries or the commit index, stays as it was.
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
+import { clamp } from '../../base/numbers.ts';
 import { parseElectionReason } from '../../base/text/election-reason.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
 import { isPeerSilent, type MemberStatus } from '../../store/replica/status.ts';
-import type { ClusterEvent, ClusterStatus, ObservedNode } from '../cluster/driver.ts';
+import type { ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../cluster/driver.ts';
 import { leaderOf, termOf } from '../cluster/watch/status-store.ts';
+import { faultsBlockingLink } from './connectivity.ts';
 import { isCandidacy, isVictory } from './explanation-context.ts';
 
 type VoteReceived = RaftEvent & { readonly type: 'vote-received' };
@@ -15,10 +17,34 @@ type VoteReceived = RaftEvent & { readonly type: 'vote-received' };
 /** Says whether a node's status is older than an event. */
 type IsNew = (event: ClusterEvent, status: MemberStatus) => boolean;
 
+const STOPPING_FAULTS: readonly EndedFault['kind'][] = ['kill', 'power-loss', 'pause'];
+
 export function applyRaftEvents(cluster: ClusterStatus, events: readonly ClusterEvent[], isNew: IsNew): ClusterStatus {
-  const nodes = cluster.nodes.map((node) => advanceNode(node, events, isNew));
+  const nodes = cluster.nodes.map((node) => advanceNode(forgetHealedSilence(cluster, node), events, isNew));
   const leader = leaderOf(nodes);
   return { ...cluster, nodes, leader, term: termOf(nodes, leader) };
+}
+
+/** The silence that a fault has caused says nothing about a link once that fault has ended. */
+function forgetHealedSilence(cluster: ClusterStatus, node: ObservedNode): ObservedNode {
+  const { status } = node;
+  if (status?.wallTime === undefined || !status.links.some(isPeerSilent)) return node;
+
+  const { wallTime } = status;
+  const links = status.links.map((link) => {
+    const healedAt = findLastHeal(cluster, link.peer, node.id);
+    if (healedAt === null || !isPeerSilent(link)) return link;
+    return { ...link, silentMs: clamp(wallTime - healedAt, 0, link.silentMs ?? 0) };
+  });
+  return { ...node, status: { ...status, links } };
+}
+
+/** When the last fault ended that had cut a link or stopped its sender; null if there was none. */
+function findLastHeal(cluster: ClusterStatus, from: NodeId, to: NodeId): number | null {
+  const { endedFaults = [] } = cluster;
+  const cuts = faultsBlockingLink({ ...cluster, faults: endedFaults }, from, to);
+  const stopsSender = ({ kind, nodes }: EndedFault): boolean => STOPPING_FAULTS.includes(kind) && nodes.includes(from);
+  return endedFaults.findLast((fault) => cuts.includes(fault) || stopsSender(fault))?.until ?? null;
 }
 
 function advanceNode(node: ObservedNode, events: readonly ClusterEvent[], isNew: IsNew): ObservedNode {
