@@ -7,8 +7,10 @@ import type { DividerGlyphs, Row, Span, Style } from './rows.ts';
 /** SGR parameters (ECMA-48 §8.3.117), which set colours and bold text, for each semantic style. */
 export interface Theme {
   readonly styles: Readonly<Record<Style, string>>;
-  /** SGR parameters added to every text style in the row under the cursor, to highlight it. */
+  /** SGR parameters that highlight the row under the cursor. A style's own colours take precedence. */
   readonly selected: string;
+  /** Replacements for the styles that would be hard to read on that row. */
+  readonly selectedStyles?: Readonly<Partial<Record<Style, string>>>;
 }
 
 /**
@@ -57,7 +59,7 @@ const termsOf = (a: string, b: string, c: string, d: string, e: string): Partial
 
 const SIGNALS = { active: '1;30;46', key: '1;36', good: '32', warn: '33', bad: '1;31', leader: '1;32' };
 
-const DARK = themeOf(
+const DARK_BASE = themeOf(
   MONO,
   {
     ...SIGNALS,
@@ -68,8 +70,25 @@ const DARK = themeOf(
     plot: ink(67),
     ...termsOf(ink(251), ink(75), ink(211), ink(180), ink(141)),
   },
-  '48;5;237',
+  `${ink(255)};48;5;237`,
 );
+
+const BRIGHT_GREYS = { dim: ink(250), ghost: ink(248) };
+
+/** On the row under the cursor, each colour has a contrast of at least 4.5 to 1. The terminal's own red and green may be too dark. */
+const DARK: Theme = {
+  ...DARK_BASE,
+  selectedStyles: {
+    ...BRIGHT_GREYS,
+    key: `1;${ink(80)}`,
+    good: ink(77),
+    warn: ink(220),
+    bad: `1;${ink(210)}`,
+    leader: `1;${ink(77)}`,
+    plot: ink(110),
+    term4: ink(147),
+  },
+};
 
 /** Each colour has a contrast of at least 4.5 to 1 on white, on cream and on the row under the cursor. */
 const LIGHT = themeOf(
@@ -86,14 +105,14 @@ const LIGHT = themeOf(
     plot: ink(24),
     ...termsOf(ink(238), ink(25), ink(90), ink(58), ink(57)),
   },
-  '48;5;254',
+  `${ink(232)};48;5;254`,
 );
 
 /** The 16 standard colours, which users can redefine in their terminal. The row under the cursor is underlined. */
 const SIXTEEN = themeOf(MONO, { ...SIGNALS, band: '1;97;41', plot: '34', ...termsOf('', '94', '95', '34', '35') }, '1;4');
 
 /** After Okabe and Ito, in the nearest of 256 colours: no red against green. Blue is healthy, so no term is blue. */
-const COLOUR_BLIND = themeOf(DARK, {
+const COLOUR_BLIND_BASE = themeOf(DARK, {
   good: ink(74),
   warn: ink(227),
   bad: `1;${ink(208)}`,
@@ -102,6 +121,11 @@ const COLOUR_BLIND = themeOf(DARK, {
   plot: ink(109),
   ...termsOf(ink(252), ink(139), ink(187), ink(175), ink(108)),
 });
+
+const COLOUR_BLIND: Theme = {
+  ...COLOUR_BLIND_BASE,
+  selectedStyles: { ...BRIGHT_GREYS, key: `1;${ink(80)}`, term1: ink(182), term3: ink(218) },
+};
 
 const COLOUR_BLIND_ON_LIGHT = themeOf(LIGHT, {
   good: ink(25),
@@ -182,9 +206,9 @@ function sgrsOf(theme: Theme, style: Style): string[] {
 }
 
 function sgrText({ style, strong, selected, inverse }: Span, theme: Theme): string {
-  return [theme.styles[style], strong ? '1' : '', selected ? theme.selected : '', inverse ? '7' : '']
-    .filter((part) => part !== '')
-    .join(';');
+  const own = (selected ? theme.selectedStyles?.[style] : undefined) ?? theme.styles[style];
+  // Later parameters win, so a label keeps its own background on the selected row.
+  return [selected ? theme.selected : '', own, strong ? '1' : '', inverse ? '7' : ''].filter((part) => part !== '').join(';');
 }
 
 /** Symbols that the console draws for node roles, states and marks. Each is one cell wide in every terminal. */

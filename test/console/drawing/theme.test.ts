@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { rowWidth, span } from '../../../src/console/drawing/rows.ts';
+import { highlight, rowWidth, type Style, span } from '../../../src/console/drawing/rows.ts';
 import { ASCII_GLYPHS, selectTheme, type Theme, toAnsi, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 
 type Colour = readonly [number, number, number];
@@ -73,6 +73,39 @@ describe('themes for a light background', () => {
 
   it('auto is the dark theme on a dark background', () => {
     expect(selectTheme('auto', false, 'dark')).toBe(selectTheme('dark', false, 'light'));
+  });
+});
+
+describe('the row under the cursor', () => {
+  /** The SGR parameters in effect for a text of this style on that row. */
+  function paint(style: Style, theme: Theme): readonly string[] {
+    const painted = toAnsi(highlight([span('x', style)], 1, ''), theme);
+    return painted.slice(2, painted.indexOf('m')).match(/[34]8;5;\d+|\d+/g) ?? [];
+  }
+
+  /** Black and cyan are those of xterm. Any other standard colour depends too much on the terminal's palette. */
+  function readColour(parameter = ''): Colour {
+    if (parameter === '30') return [0, 0, 0];
+    if (parameter === '46') return [0, linear(205), linear(205)];
+    return colour(Number(/8;5;(\d+)/.exec(parameter)?.[1] ?? expect.fail(`"${parameter}" is not a fixed colour`)));
+  }
+
+  describe.each(['dark', 'light'] as const)('on a %s terminal', (background) => {
+    it.each(['auto', 'dark', 'light', 'colour-blind'] as const)('has a contrast of 4.5 to 1 for every style of %s', (name) => {
+      const theme = selectTheme(name, false, background);
+      for (const style of Object.keys(theme.styles) as Style[]) {
+        const parameters = paint(style, theme);
+        const ink = readColour(parameters.findLast((each) => /^[39]\d/.test(each)));
+        const paper = readColour(parameters.findLast((each) => /^4\d/.test(each)));
+        expect(contrast(ink, paper), style).toBeGreaterThanOrEqual(4.5);
+      }
+    });
+  });
+
+  it.each(['16', 'mono'] as const)('changes no colour in %s', (name) => {
+    const theme = selectTheme(name, false);
+    for (const [style, own] of Object.entries(theme.styles))
+      expect(paint(style as Style, theme).filter(({ length }) => length > 1)).toEqual(own.match(/\d\d/g) ?? []);
   });
 });
 
