@@ -18,6 +18,12 @@ const SETTLED_MS = 2_500;
 const STEADY_GAP_MS = 400;
 const INTERFERING_ACTIONS = ['transfer', 'campaign', 'restart', 'resume', 'stop', 'stall', 'rot'];
 
+/** An observed effect that contradicts a forecast. `isLate`: the predicted election only takes longer. */
+interface Deviation {
+  readonly text: string;
+  readonly isLate?: true;
+}
+
 export interface PredictionOutcome {
   /**
    * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too early to say. `cut short`:
@@ -28,6 +34,8 @@ export interface PredictionOutcome {
   readonly observed: string;
   /** Observed effects of the fault that contradict its forecast; empty unless the verdict is `broken`. */
   readonly wrong: readonly string[];
+  /** Whether the forecast has missed only the time of an election. */
+  readonly isOnlyLate: boolean;
   /** Whether the outage that `observed` names continues. */
   readonly isStopped: boolean;
 }
@@ -60,13 +68,15 @@ export interface ClusterHistory {
 /** Compares the effects that a fault has had until the time `wall` with its forecast. */
 export function evaluatePrediction(prediction: Prediction, history: ClusterHistory, wall: number): PredictionOutcome {
   const seen = observe(prediction, history, wall);
-  const wrong = contradictions(seen);
+  const deviations = contradictions(seen);
+  const wrong = deviations.map(({ text }) => text);
   const predicted = formatFaultForecast(prediction.forecast);
   return {
     verdict: verdictOf(seen, wrong, wall),
     predicted,
     observed: observedText(seen),
     wrong,
+    isOnlyLate: deviations.length > 0 && deviations.every(({ isLate }) => isLate),
     isStopped: seen.outages.at(-1)?.to === null,
   };
 }
@@ -130,22 +140,25 @@ function isEffectOf({ kind, nodes }: ActiveFault, node: NodeId, action: string |
   return action === 'pause' ? kind === 'pause' : ['kill', 'power-loss', 'disk'].includes(kind);
 }
 
-function contradictions(seen: Observation): readonly string[] {
+function contradictions(seen: Observation): readonly Deviation[] {
   const { prediction, elected, end } = seen;
   const { forecast, fault } = prediction;
   const [first] = elected;
   const lasted = end - fault.since;
-  const deviations: string[] = [];
-  if (forecast.election === false && first !== undefined) deviations.push(`${first.node} was elected`);
+  const deviations: Deviation[] = [];
+  if (forecast.election === false && first !== undefined) deviations.push({ text: `${first.node} was elected` });
   if (forecast.election === true) {
-    if (first === undefined && lasted > forecast.withinMs + GRACE_MS) deviations.push('no leader within the predicted time');
-    if (first !== undefined && first.at - fault.since > forecast.withinMs) deviations.push('the election took longer');
+    if (first === undefined && lasted > forecast.withinMs + GRACE_MS)
+      deviations.push({ text: 'no leader within the predicted time', isLate: true });
+    if (first !== undefined && first.at - fault.since > forecast.withinMs)
+      deviations.push({ text: 'the election took longer', isLate: true });
   }
   if (forecast.writes === 'pause' && first !== undefined && !forecast.winners.includes(first.node))
-    deviations.push(`${first.node} was not expected to win`);
+    deviations.push({ text: `${first.node} was not expected to win` });
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS)) deviations.push('writes continued');
-  if (!stops && isLongOutage(seen)) deviations.push('writes stopped');
+  if (stops && !seen.endsStopped && seen.grown.some((at) => at > fault.since + GRACE_MS))
+    deviations.push({ text: 'writes continued' });
+  if (!stops && isLongOutage(seen)) deviations.push({ text: 'writes stopped' });
   return deviations;
 }
 

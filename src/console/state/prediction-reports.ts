@@ -48,6 +48,8 @@ export function reportOutcomes(state: State): State {
   );
   let next = state;
   for (const { prediction, outcome, verdict } of outcomes) {
+    // On a busy machine an election is often a little late. The Faults view says so, but it is no news.
+    if (outcome.isOnlyLate) continue;
     const severity = verdict === 'kept' ? 'info' : 'warn';
     next = { ...next, predictions: markReported(next.predictions, prediction, verdict) };
     next = addOwnEvent(next, {

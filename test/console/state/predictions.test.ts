@@ -9,7 +9,7 @@ import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } 
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
-import { consoleState, send } from '../../support/console-state.ts';
+import { consoleState, press, screenText, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, withNode } from '../../support/fake-picture.ts';
 
 /** Milliseconds since the fault, the picture of that moment, and what had happened since the one before. */
@@ -310,6 +310,20 @@ describe('the console', () => {
       }),
     ]);
     expect(effects.filter(({ type }) => type === 'record')).toEqual(told.map((event) => ({ type: 'record', event })));
+  });
+
+  it('leaves a prediction that missed only its time to the Faults view', () => {
+    const start = consoleState({ columns: 120, rows: 40 }, at(90));
+    const late: Frame = [1_400, at(115, killed, 'n2'), won(1_350, 'n2')];
+    const { state } = send(start, ...[...BUSY, [50, at(115, killed, null)] as const, late].map(data));
+    expect(state.events.items.filter(({ text }) => text.includes('predicted'))).toEqual([]);
+    expect(screenText(press(state, ['7']).state)).toMatch(/not as predicted.*the election took longer/s);
+  });
+
+  it('reports an outage that follows a late election', () => {
+    const frames = [50, 2_400, 6_000].map((ms): Frame => [ms, at(115, killed, null)]);
+    const { state } = send(consoleState(undefined, at(90)), ...[...BUSY, ...frames].map(data));
+    expect(state.events.items.at(-1)?.text).toMatch(/^not as predicted: .*writes stopped/);
   });
 
   it('keeps an outcome for the return to the present while the past is shown', () => {
