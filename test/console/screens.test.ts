@@ -110,7 +110,8 @@ describe.each(LOOKS)('the console at $columns x $rows in $look', ({ columns, row
     shows(await bench.type('\r', (text) => text.includes('NODE n2') && !text.includes('LEADER')), 'node');
     expectGolden(edges.join('\n\n'), `headers-and-footers-${columns}x${rows}`);
     await bench.type('\x1b', has('LEADER'));
-    await bench.type('d', () => !bench.output.alternate);
+    await bench.detach();
+    await bench.output.until(() => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   }, 30_000);
 });
@@ -131,7 +132,8 @@ describe.each(LOOKS)('an open key at $columns x $rows in $look', ({ columns, row
     shows(await bench.type('\r', has('VERSIONS 1 of 4', 'against rev 3', 'behind')), 'open-key');
     shows(await bench.type('jj', has('VERSIONS 3 of 4', 'DELETED')), 'open-key-deleted');
     await bench.type('\x1b', has('KEYS 250'));
-    await bench.type('d', () => !bench.output.alternate);
+    await bench.detach();
+    await bench.output.until(() => !bench.output.alternate);
     expect(await bench.ended).toMatchObject({ exitCode: 0 });
   }, 30_000);
 });
@@ -218,8 +220,7 @@ describe('the console', () => {
     const text = await bench.output.until(has('5/5 up', 'All nodes follow', 'no-op', 'won term 1'));
     expectScreen(text, 'healthy-ascii-80x24');
     expect(text).toMatch(/^[\x20-\x7e\n]*$/);
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it('follows the size of the terminal, down to nothing and back', async () => {
@@ -244,8 +245,7 @@ describe('the console', () => {
           () => (bench.output.lines()[0] ?? '').includes('demo') && (bench.output.lines()[rows - 1] ?? '').includes('quit'),
         );
     }
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
     await bench.output.until(() => !bench.output.alternate);
   });
 
@@ -266,7 +266,8 @@ describe('the console', () => {
     await bench.type('8', has('SHELL'));
     await bench.type('get "\\x1b[31m"\r', has('(nil)'));
     await bench.type('\x1b', has('KEYS 7 of'));
-    await bench.type('d', () => !bench.output.alternate);
+    await bench.detach();
+    await bench.output.until(() => !bench.output.alternate);
     await bench.ended;
     expect(strayBytes(bench.output.written).match(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu)).toBeNull();
   });
@@ -308,7 +309,6 @@ describe('the console', () => {
     driver.emit({ text: 'second' });
     await bench.output.until(has('second'));
     expect(bench.output.written.length - before).toBeLessThan(400);
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 });

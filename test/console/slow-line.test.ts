@@ -19,6 +19,7 @@ it.each([
   await bench.type('3', has('FROM'));
   expect(driver.acted).toEqual([]);
   expect(bench.output.text).not.toContain('y/N');
-  await bench.type('d', () => !bench.output.alternate);
+  await bench.detach();
+  await bench.output.until(() => !bench.output.alternate);
   await bench.ended;
 });

@@ -203,8 +203,7 @@ describe('the past on the screen', () => {
     const bench = new ConsoleBench(driverOfScene(loadScene('idle')), columns, rows);
     await bench.output.until(has('won term 1', 'no-op'));
     expectScreen(await bench.type('p', has('PAST', 'Showing')), `past-${columns}x${rows}`);
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it.each([[80, 24]])(
@@ -230,8 +229,7 @@ describe('the past on the screen', () => {
       await bench.type('\x1b', has('as of rev'));
       await bench.type('\x1b', has('LIVE', 'n2 leads'));
       expect(driver.kv.calls.filter(({ method }) => method === 'put')).toEqual([]);
-      bench.input.write('d');
-      await bench.ended;
+      await bench.detach();
     },
     30_000,
   );
@@ -249,8 +247,7 @@ describe('the past on the screen', () => {
       await bench.output.until(has('won term 2', 'n2 leads', 'INVARIANT VIOLATED'));
       await bench.type(':', has(':demo'));
       await bench.type(`record save ${file}\r`, has('saved'));
-      bench.input.write('d');
-      await bench.ended;
+      await bench.detach();
       const replay = await loadClusterRecording(file);
       const end = replay.span?.to ?? 0;
       const past = recordedDriver(replay.statusAt(replay.frameAt(end)), []);

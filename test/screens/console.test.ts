@@ -106,8 +106,8 @@ describe('the console on a cluster of its own', () => {
     const first = open(['start', '1']);
     await first.until(has('1/1 up', '● n1 leads'));
     expect(first.takeWritten()).toMatch(/starting default.*created .*opening the console/s);
-    first.keys('d');
-    expect(await first.exited).toBe(0);
+    await first.press('d', has('y/N'));
+    expect(await answer(first, 'y', first.exited)).toBe(0);
     expect(await running(home.path)).toBe(1);
     const second = open(['attach', '--write']);
     await second.until(has('1/1 up', '● n1 leads'));

@@ -1,5 +1,6 @@
 /** The whole console on a terminal without a window: keys in as bytes, screens out as text. */
 
+import { QUESTION_DEAD_MS } from '../../src/console/input/key-input.ts';
 import type { Timers } from '../../src/console/state/pane.ts';
 import type { ConsoleExitResult, ConsoleOptions } from '../../src/console/terminal/options.ts';
 import { runConsole } from '../../src/console/terminal/run.tsx';
@@ -56,6 +57,14 @@ export class ConsoleBench {
     this.clock.forward(afterMs);
     this.input.write(bytes);
     return this.output.until(wanted);
+  }
+
+  /** Presses `d`, and confirms its question. */
+  async detach(): Promise<ConsoleExitResult> {
+    await this.type('d', has('y/N'));
+    this.clock.forward(QUESTION_DEAD_MS);
+    this.input.write('y');
+    return this.ended;
   }
 }
 

@@ -11,7 +11,7 @@ import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
 import type { CommandContext, CommandResult, ConsoleControls } from '../../ops/commands/command.ts';
 import { runTypedLine } from '../../ops/commands/debug-commands.ts';
-import { commandResultFromError } from '../../ops/commands/failure.ts';
+import { commandResultFromError, failedResult } from '../../ops/commands/failure.ts';
 import { nameChange, runAction } from '../../ops/commands/gate.ts';
 import type { EditorOutcome } from '../../ops/commands/keys/value-edit.ts';
 import { createOutputFormatSetting } from '../../ops/commands/output.ts';
@@ -19,7 +19,6 @@ import type { LastFailure } from '../../ops/explain/explanation-context.ts';
 import { completeCommandLine, remainingArgumentsHint } from '../../ops/shell/completion.ts';
 import type { LineHistory } from '../../ops/shell/line-history.ts';
 import { parseShellLineToCommand } from '../../ops/shell/run-line.ts';
-import { isLastingFaultAction } from '../../store/fault/cluster-faults.ts';
 import { withTargets } from '../actions/commands.ts';
 import { keyFor } from '../input/keymap.ts';
 import { JourneyRecorder } from '../state/journey-recorder.ts';
@@ -28,11 +27,12 @@ import { clientAt, markAsPast } from '../state/key-moment.ts';
 import { lastWrite } from '../state/last-write.ts';
 import type { Effect, Message, Task, TypedWrite } from '../state/messages.ts';
 import type { Timers } from '../state/pane.ts';
-import { hasNextStep, PLAY_STEP_MS, playback } from '../state/playback.ts';
+import { PLAY_STEP_MS, playback } from '../state/playback.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import type { RecordingNavigator, TimeStep } from '../state/recording-navigator.ts';
-import { readOnlyReason, type State } from '../state/state.ts';
+import { type CommandStage, readOnlyReason, type State } from '../state/state.ts';
 import { TrafficGenerator } from '../state/traffic-generator.ts';
+import { FaultOrder, type OrderedWork } from './fault-order.ts';
 import { LateQuestion } from './late-question.ts';
 import { OutputBatcher } from './output-batcher.ts';
 
@@ -58,12 +58,9 @@ export interface EffectContext {
   saveRecording(file: string | null): Promise<string>;
 }
 
-interface OrderedWork {
-  readonly action: ClusterAction | null;
-  readonly usesKeys: boolean;
-}
-
 const MAX_SHOWN = 200;
+
+const STOPPED_WHILE_WAITING = failedResult('FAILED', 'definite', 'Stopped before it was sent.', null, 1);
 
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
@@ -88,16 +85,17 @@ export class EffectRunner {
     playScenario: (name) => this.#stopTrafficFor(name).then(() => this.#deps.playScenario(name)),
   };
   readonly #output = createOutputFormatSetting({ json: false });
-  #returnsToLive = 0;
+  #unshownMoves: { readonly move: TimeStep; readonly hasMoved: boolean }[] = [];
   #cancelNextStep: (() => void) | null = null;
   #running = new AbortController();
   /** The command whose question is open. It holds the plan that the user sees. */
   #asked: { readonly id: number; readonly run: () => Promise<void> } | null = null;
-  readonly #injecting = new Set<Promise<unknown>>();
+  readonly #faultOrder: FaultOrder;
   readonly #tasks = new Map<string, AbortController>();
 
   constructor(deps: EffectContext) {
     this.#deps = deps;
+    this.#faultOrder = new FaultOrder(deps.clock);
     this.journeys = new JourneyRecorder(deps.driver, deps.clock);
     this.traffic = new TrafficGenerator(deps.driver.kv, (report) => {
       const message = { type: 'traffic', report } as const;
@@ -145,7 +143,7 @@ export class EffectRunner {
       case 'travel':
         return this.#travel(effect.move);
       case 'present':
-        this.#returnsToLive += 1;
+        this.#unshownMoves = [];
         this.stopPlaying();
         return deps.navigator.return();
       case 'record':
@@ -177,9 +175,9 @@ export class EffectRunner {
     const followed =
       label === undefined ? null : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
     const context = { driver: followed?.driver ?? driver, signal: running.signal, openEditor };
-    const result = await (followed === null
-      ? task.run(context)
-      : this.#serialize({ action: null, usesKeys: true }, () => task.run(context)));
+    const run = (): Promise<unknown> => task.run(context);
+    const onStage = (stage: CommandStage | null): void => this.#reportStage(null, stage);
+    const result = await (followed === null ? run() : this.#faultOrder.run({ action: null, usesKeys: true, run, onStage }));
     followed?.end();
     const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
     this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
@@ -225,15 +223,27 @@ export class EffectRunner {
   }
 
   #travel(move: TimeStep): void {
+    const { navigator } = this.#deps;
     this.stopPlaying();
-    const moment = this.#deps.navigator.go(move);
-    if (move === 'play' && hasNextStep(moment)) this.#scheduleNextStep();
-    const { begins } = this.#deps.navigator;
-    const returns = this.#returnsToLive;
-    defer(() => {
-      // A later key of the same chunk may have returned to live.
-      if (returns === this.#returnsToLive) this.#deps.dispatch({ type: 'moment', move, moment, begins });
-    });
+    const hasMoved = navigator.move(move);
+    if (move === 'play' && hasMoved && navigator.hasNextStep) this.#scheduleNextStep();
+
+    this.#unshownMoves.push({ move, hasMoved });
+    defer(() => this.#showMoves());
+  }
+
+  /** Keys that arrive together all move, but only the moment that they reach is restored and drawn. */
+  #showMoves(): void {
+    const { navigator, dispatch } = this.#deps;
+    const { begins } = navigator;
+    const moves = this.#unshownMoves;
+    this.#unshownMoves = [];
+
+    const lastSuccess = moves.findLast(({ hasMoved }) => hasMoved);
+    if (lastSuccess !== undefined) dispatch({ type: 'moment', move: lastSuccess.move, moment: navigator.restore(), begins });
+
+    const last = moves.at(-1);
+    if (last?.hasMoved === false) dispatch({ type: 'moment', move: last.move, moment: null, begins });
   }
 
   async #save(file: string | null): Promise<void> {
@@ -294,7 +304,7 @@ export class EffectRunner {
       const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
       if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
       const usesKeys = spec?.group === 'keys and values';
-      const result = await this.#serialize({ action, usesKeys }, () => runTypedLine(prepared.command, line, context));
+      const result = await this.#runInOrder(id, { action, usesKeys, run: () => runTypedLine(prepared.command, line, context) });
       batcher.flush();
       followed.onResult(prepared.command, result);
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && usesKeys;
@@ -310,13 +320,13 @@ export class EffectRunner {
     defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
   }
 
-  /** Healing and the use of keys wait for the faults that were asked for before them. A fault is drawn before the nodes have it. */
-  async #serialize<Result>({ action, usesKeys }: OrderedWork, run: () => Promise<Result>): Promise<Result> {
-    const followsFaults = usesKeys || action?.type === 'heal' || action?.type === 'undo';
-    if (followsFaults && this.#injecting.size > 0) await Promise.allSettled(this.#injecting);
-    const result = run();
-    if (action !== null && isLastingFaultAction(action)) this.#injecting.add(result);
-    return result.finally(() => this.#injecting.delete(result));
+  #runInOrder(id: number, work: Pick<OrderedWork<CommandResult>, 'action' | 'usesKeys' | 'run'>): Promise<CommandResult> {
+    const stop = { signal: this.#running.signal, result: STOPPED_WHILE_WAITING };
+    return this.#faultOrder.run({ ...work, stop, onStage: (stage) => this.#reportStage(id, stage) });
+  }
+
+  #reportStage(id: number | null, stage: CommandStage | null): void {
+    defer(() => this.#deps.dispatch({ type: 'stage', id, stage }));
   }
 
   #reportTarget(line: string): void {
@@ -328,9 +338,9 @@ export class EffectRunner {
   async #act({ id, line, action, where, discardsUnsaved }: Effect & { type: 'act' }): Promise<void> {
     const late = new LateQuestion();
     const options = discardsUnsaved === true ? {} : { confirmUnsaved: late.confirmUnsaved };
-    const result = await this.#serialize({ action, usesKeys: false }, () =>
-      runAction(this.#deps.driver, action, {}, options),
-    ).catch((error: unknown) => commandResultFromError(error, true));
+    const run = (): Promise<CommandResult> =>
+      runAction(this.#deps.driver, action, {}, options).catch((error: unknown) => commandResultFromError(error, true));
+    const result = await this.#runInOrder(id, { action, usesKeys: false, run });
     const command = { id, line, action, where };
     this.#deps.dispatch(late.toMessage(command) ?? { type: 'finished', ...command, result, change: nameChange(line, action) });
   }

@@ -4,6 +4,7 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { THEME_NAMES, type ThemeName } from '../../ops/commands/command.ts';
 import { askToQuit } from '../actions/commands.ts';
 import { bind, isPresent } from '../actions/keys.ts';
+import { canStop } from '../actions/progress.ts';
 import { returnToLive } from '../actions/travel.ts';
 import { keyFor } from '../input/keymap.ts';
 import { lastAnswer } from '../state/answer.ts';
@@ -52,7 +53,7 @@ export function interrupt(state: State): State {
   if (state.overlay !== null) return overlayOf(state)?.cancel?.(state, state.overlay) ?? closed(state);
   const cleared = viewOf(state).onKey?.(state, { type: 'key', name: 'ctrl-c' }) ?? null;
   if (cleared !== null) return cleared;
-  const running = state.transcript.filter(({ result }) => result === null).map(({ line }) => line.trim().split(/\s+/)[0]);
+  const running = state.transcript.filter(canStop).map(({ line }) => line.trim().split(/\s+/)[0]);
   if (running.length > 0) return emit(notify(state, `${running.join(', ')} stopped`, 'warn'), { type: 'cancel' });
   if (state.quitArmedUntil !== null) return emit(state, { type: 'quit', detach: false });
   const nodes = formatCountWithNoun(state.status.nodes.length, 'node');
@@ -63,9 +64,10 @@ export function interrupt(state: State): State {
   return notify({ ...state, quitArmedUntil: state.now + QUIT_ARMED_MS }, text, 'warn');
 }
 
-function detach(state: State): State {
-  const [detail, yes] = [describeDrafts(state), { type: 'quit', detach: true } as const];
-  return detail === null ? emit(state, yes) : show(state, 'confirm', { question: 'detach', detail, expected: null, yes });
+/** It always asks, because other programs describe or delete with this key. */
+function askToDetach(state: State): State {
+  const detail = describeDrafts(state) ?? "the nodes keep running, but this console's past is lost";
+  return show(state, 'confirm', { question: 'quit', detail, expected: null, yes: { type: 'quit', detach: true } });
 }
 
 const nextTheme = (state: State): State =>
@@ -93,7 +95,7 @@ export const GENERAL_KEYS: readonly Binding[] = [
     group: 'basics',
   },
   {
-    ...bind('detach', 'd', 'quit, keep nodes', 'Quit and keep the nodes running.', detach),
+    ...bind('detach', 'd', 'quit, keep nodes', 'Quit and keep the nodes running; asks first.', askToDetach),
     group: 'basics',
     hint: 'detach',
     needs: 'detach',

@@ -4,6 +4,7 @@ import { measureTextWidth, sanitizeUntrustedText } from '../../base/text/cell-wi
 import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../base/text/wording.ts';
 import { type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
+import { findOfferedKey } from '../actions/offers.ts';
 import { dim, fitRow, type Row, rowWidth, type Style, span, spread, textRow, truncateRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { keyFor } from '../input/keymap.ts';
@@ -83,16 +84,18 @@ function healthRow(state: State, health: HealthSummary, width: number, glyphs: G
   const row = [span(` ${sanitizeUntrustedText(summary, width)}`, NOTICE_STYLES[health.severity])];
   // Beside a line that says that all is well, a bare count would be a riddle.
   const kinds = new Set(problems.flatMap(({ kind }) => (kind === 'faults' ? [] : kind.replaceAll('-', ' '))));
-  const key = span(`${keyFor(state.keymap, 'findings')} `, 'key');
+  const offered = findOfferedKey(state, 'findings');
+  const key = span(offered === null ? '' : `${offered} `, 'key');
   const names = health.severity === 'info' ? [[...kinds].join(', '), [...kinds][0] ?? counted] : [];
   const label = count === 0 ? '' : firstFitting([...names, counted], width - rowWidth([...row, key]) - 3);
   return label === '' ? row : spread(row, [key, dim(`${label} `)], width, glyphs.ellipsis);
 }
 
-function momentText({ replay }: State, moment: Moment, wall: number): string {
+function momentText({ replay, overlay }: State, moment: Moment, wall: number): string {
   const { count, of } = moment.place;
   const where = `Showing ${formatPastTime(moment.wall, wall)}`;
   // The dock counts the steps of an election.
   const position = moment.election === undefined ? `, step ${formatWithCommas(count)} of ${formatWithCommas(of)}` : '';
-  return replay ? `${where}${position}` : `${where}, ${formatAge(wall - moment.wall)} ago${position}; Esc returns to live`;
+  if (replay) return `${where}${position}`;
+  return `${where}, ${formatAge(wall - moment.wall)} ago${position}${overlay === null ? '; Esc returns to live' : ''}`;
 }

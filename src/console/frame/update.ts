@@ -1,6 +1,7 @@
 /** The reducer: computes the next state and its effects from a message. Pure, since messages carry the time. */
 
 import { appendOutput, ask, finishCommand } from '../actions/commands.ts';
+import { showStage } from '../actions/progress.ts';
 import { showMoment } from '../actions/travel.ts';
 import { addEvents } from '../state/events.ts';
 import { onVisibleNode } from '../state/filter.ts';
@@ -58,6 +59,8 @@ function apply(state: State, message: Message): State {
       return { ...state, traffic: message.report };
     case 'ask':
       return ask(state, message);
+    case 'stage':
+      return showStage(state, message);
     case 'output':
       return appendOutput(state, message.id, message.lines);
     case 'finished':

@@ -16,7 +16,7 @@ import type { Size } from '../drawing/layout.ts';
 import type { Moment, TimeStep } from './recording-navigator.ts';
 import type { RecordingStart } from './recording-start.ts';
 import { slot } from './slot.ts';
-import type { Severity, State } from './state.ts';
+import type { CommandStage, Severity, State } from './state.ts';
 import type { TrafficReport } from './traffic-generator.ts';
 
 interface Stamped {
@@ -76,6 +76,8 @@ export type Message =
   | { readonly type: 'torture'; readonly run: TortureRunState }
   | { readonly type: 'traffic'; readonly report: TrafficReport }
   | (Question & { readonly type: 'ask' })
+  /** `id` is null for the write of a dialog. */
+  | { readonly type: 'stage'; readonly id: number | null; readonly stage: CommandStage | null }
   | { readonly type: 'output'; readonly id: number; readonly lines: readonly string[] }
   /** `change` is the command as the event list shows it; null if the command only reads. */
   | (Command & {

@@ -73,14 +73,27 @@ export class RecordingNavigator {
     return this.#recording.span?.from ?? null;
   }
 
+  /** Whether the position is a step of an election that has further steps. */
+  get hasNextStep(): boolean {
+    return this.#at !== null && stepBy(this.#at, 1) !== null;
+  }
+
+  /** Changes only the position, which is cheap. False if there is no moment in that direction. */
+  move(move: TimeStep): boolean {
+    const { span } = this.#recording;
+    const next = span === null ? null : this.#next(move, this.#at ?? { time: span.to, event: null }, span);
+    if (next !== null) this.#at = next;
+    return next !== null;
+  }
+
+  /** Restores the cluster at the position, which can take longer than a held key needs to repeat. Null in the present. */
+  restore(): Moment | null {
+    return this.#at === null ? null : this.#moment(this.#at);
+  }
+
   /** Null if there is no moment in that direction. */
   go(move: TimeStep): Moment | null {
-    const { span } = this.#recording;
-    if (span === null) return null;
-    const next = this.#next(move, this.#at ?? { time: span.to, event: null }, span);
-    if (next === null) return null;
-    this.#at = next;
-    return this.#moment(next);
+    return this.move(move) ? this.restore() : null;
   }
 
   get #past(): RecordedPast {

@@ -5,11 +5,11 @@ import { sanitizeUntrustedText, truncateTextToWidth, wrapTextByWord } from '../.
 import { formatRemedy, formatRemedySteps, markOf } from '../../ops/commands/remedy.ts';
 import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
+import { drawPressOffer } from '../actions/offers.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import { dim, fitRows, highlight, type Row, type Style, span, textRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { keyFor } from '../input/keymap.ts';
 import { problemsOf, remedyTarget } from '../state/diagnosis.ts';
 import type { State } from '../state/state.ts';
 
@@ -44,11 +44,8 @@ export function renderFindingsPanel(state: State, width: number, height: number,
     shown += 1;
   }
   const hidden = problems.length - shown;
-  const remark = [
-    dim(`${hidden === 0 ? '' : `${hidden} more, `}press `),
-    span(keyFor(state.keymap, 'findings'), 'key'),
-    dim(' for details'),
-  ];
+  const offer = drawPressOffer(state, 'findings', 'for details');
+  const remark = hidden === 0 ? offer : [dim(`${hidden} more${offer.length === 0 ? '' : ', '}`), ...offer];
   return [panelTitle(`PROBLEMS ${problems.length}`, width, glyphs, remark), ...rows];
 }
 

@@ -18,8 +18,7 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
   await bench.type('\r', has('VERSIONS'));
   await bench.type('y', () => bench.output.written.includes('\x1b]52;c;'));
   await bench.type('\x1b', has('KEYS 1 of 1'));
-  bench.input.write('d');
-  await bench.ended;
+  await bench.detach();
 });
 
 it('copies bytes as base64, and offers no line to edit them', async () => {
@@ -31,8 +30,7 @@ it('copies bytes as base64, and offers no line to edit them', async () => {
   await bench.type('y', has('Copied the value in base64 (4 bytes)'));
   await bench.type('e', has('This value is not text.'));
   expect(bench.output.written).toContain('--cluster');
-  bench.input.write('d');
-  await bench.ended;
+  await bench.detach();
 });
 
 it('copies the address of a node and the command of a fault, and says when there is nothing', () => {

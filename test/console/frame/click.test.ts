@@ -30,7 +30,6 @@ describe('a click', () => {
     await bench.output.until(has('LEADER'));
     expect(bench.output.written.includes('\x1b[?1000h')).toBe(mouse);
     await bench.type('\x1b[<0;14;2M\x1b[<0;14;2m', has('ENTRY 3'));
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 });

@@ -1,6 +1,9 @@
-import { expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { RecordingNavigator } from '../../../src/console/state/recording-navigator.ts';
+import type { State } from '../../../src/console/state/state.ts';
 import type { ClusterActionResult } from '../../../src/ops/cluster/driver.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
+import { watchElections } from '../../support/recorded-elections.ts';
 
 it.each([
   ['link n1 n2 --drop 1', 'cut n1 n2'],
@@ -34,4 +37,64 @@ it('sends a write after a fault that has failed', async () => {
   expect(await session.press(':', 'isolate n2', 'enter', ':', 'put color blue', 'enter')).not.toContain('OK');
   injected.reject(new Error('The ledger cannot be written.'));
   await expect.poll(async () => (await session.driver.kv.get('color')).kv?.value).toBe('blue');
+});
+
+describe('a command that waits for a fault', () => {
+  /** The fault is injected with a key, and waits for the cluster's lock. */
+  async function openWithSlowFault(changes: Partial<State> = {}) {
+    const session = new ConsoleSession(changes);
+    const injected = Promise.withResolvers<ClusterActionResult>();
+    session.cluster.onAct = () => injected.promise;
+    await session.press('l', 'f', 'i');
+    return { session, finishFault: () => injected.resolve({ text: 'isolate n2', fault: 1 }) };
+  }
+
+  it.each([
+    ['at the prompt', [':put a 1', 'enter'], 24],
+    ['in the shell', ['8', 'put a 1', 'enter'], 24],
+    ['in a low terminal', [':put a 1', 'enter'], 16],
+    ['of a key', ['u'], 24],
+  ])('names the wait %s until it ends', async (_, keys, rows) => {
+    const { session, finishFault } = await openWithSlowFault({ size: { columns: 80, rows } });
+    expect(await session.press(...keys)).not.toContain('waiting for');
+    expect(await session.expireTimers()).toContain('waiting for the fault isolate n2, Ctrl-C stops it');
+    finishFault();
+    await expect.poll(() => session.text).not.toContain('waiting for');
+  });
+
+  it('ends at Ctrl-C and is never sent, while the fault continues', async () => {
+    const { session, finishFault } = await openWithSlowFault();
+    await session.press(':put a 1', 'enter');
+    expect(await session.press('ctrl-c')).toMatch(/Stopped before it was sent.*\n put stopped/s);
+    expect(await session.press('ctrl-c')).toContain('Ctrl-C again quits');
+    finishFault();
+    expect(await session.press(':put b 2', 'enter')).toContain('OK');
+    expect((await session.driver.kv.get('a')).kv).toBeNull();
+  });
+});
+
+describe('a held key of time travel', () => {
+  afterEach(() => void vi.restoreAllMocks());
+
+  it.each([
+    [',', 20],
+    ['[', 5],
+    ['<', 3],
+  ])('moves for each %s, but restores only the last moment', async (key, count) => {
+    const keys = Array<string>(count).fill(key);
+    const slow = watchElections();
+    await slow.type(keys, () => 300);
+
+    const quick = watchElections();
+    const restore = vi.spyOn(RecordingNavigator.prototype, 'restore');
+    await quick.type(keys, null);
+    expect(restore).toHaveBeenCalledTimes(1);
+    expect(quick.state.moment?.place).toEqual(slow.state.moment?.place ?? expect.fail());
+  });
+
+  it('stops at the beginning of the recording, and says so', async () => {
+    const session = watchElections({}, 'kill leader');
+    await session.type(Array<string>(200).fill(','), null);
+    expect(session.text).toMatch(/PAST.*No earlier event is recorded/s);
+  });
 });

@@ -174,6 +174,6 @@ it('takes every letter of a command as a shortcut at once if the colon is requir
   const player = await ShortcutPlayer.open({ isColonRequired: true }, 0, ['isolate n5']);
   await player.press(100, 'u');
   expect(player.changes).toEqual(['healed isolate n5']);
-  await player.press(100, 'nd');
+  await player.press(100, 'ndy');
   expect([player.hasQuit, promptOf(player.state)]).toEqual([true, null]);
 });

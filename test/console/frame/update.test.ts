@@ -407,7 +407,7 @@ describe('leaving', () => {
   });
 
   it('d leaves the nodes running', () => {
-    expect(press(healthy(), ['d']).effects).toEqual([{ type: 'quit', detach: true }]);
+    expect(press(healthy(), ['d', 'y']).effects).toEqual([{ type: 'quit', detach: true }]);
   });
 });
 

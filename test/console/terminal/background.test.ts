@@ -32,7 +32,6 @@ describe('the background of a terminal', () => {
     bench.input.write('\x1b]11;rgb:ffff/ffff/ffff\x1b\\');
     await bench.output.until(isLight);
     expect(bench.output.text).toContain('3/3 up');
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 });

@@ -32,8 +32,7 @@ describe.each([
     expect(expected.filter((row) => /key\d/.test(row)).length).toBeGreaterThanOrEqual(VALUES.length);
     expect(steadyText(narrow.cells)).toEqual(expected);
     expect(steadyText(wide.cells)).toEqual(expected);
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it('gives back the automatic wrap and the wheel', async () => {
@@ -41,8 +40,7 @@ describe.each([
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toMatch(/\[\?1049h.*\[\?7l.*\[\?1000h/);
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
     for (const mode of ['7h', '1000l', '1006l']) expect(bench.output.written.split('[?1049h')[1]).toContain(`[?${mode}`);
   });
 });

@@ -12,6 +12,5 @@ it('changes the view without erasing the screen or writing the header again', as
   expect(lines[0]).toContain('3/3 up');
   expect(lines[39]).toContain('help');
   expect(bench.output.written.slice(start)).not.toMatch(/\[[0-3]?J|\[2K|3\/3 up/);
-  bench.input.write('d');
-  await bench.ended;
+  await bench.detach();
 });

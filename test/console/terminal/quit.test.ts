@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
-import { consoleState, press, screenText } from '../../support/console-state.ts';
+import { consoleState, press, promptOf, screenText } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, fakeFault } from '../../support/fake-picture.ts';
 
@@ -22,4 +22,21 @@ it('says in the question at 80 columns that the nodes stop, and takes the key th
   const state = consoleState({ columns: 80, rows: 24 });
   expect(screenText(press(state, ['q']).state)).toMatch(/quit: 5 nodes stop.*; d quits and keeps them running +y\/N/);
   expect(press(state, ['q', 'd']).effects).toEqual([{ type: 'quit', detach: true }]);
+});
+
+describe.each([true, false])('d in a console that owns its nodes: %s', (ownsNodes) => {
+  const state = { ...consoleState(), ownsNodes };
+  const quits = (keys: readonly string[], gapMs?: number) =>
+    press(state, keys, gapMs).effects.filter(({ type }) => type === 'quit');
+
+  it('asks, and only y confirms', () => {
+    expect(screenText(press(state, ['4', 'd']).state)).toMatch(/quit: the nodes keep running.* y\/N/);
+    expect(quits(['d', 'y'])).toEqual([{ type: 'quit', detach: true }]);
+    for (const next of [[], ['d'], ['d', 'd'], ['enter'], ['escape', 'y'], ['n', 'y']]) expect(quits(['d', ...next])).toEqual([]);
+  });
+
+  it.each(['dynamic', 'dying', 'del'])('does not quit when %s is typed', (text) => {
+    expect(quits([text], 120)).toEqual([]);
+    expect(promptOf(press(state, [text], 120).state)).toBe(text);
+  });
 });

@@ -2,9 +2,10 @@
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { injectedFaultId } from '../../../ops/commands/command.ts';
+import { drawOffer } from '../../actions/offers.ts';
+import { describeProgress } from '../../actions/progress.ts';
 import { dim, type Row, rowWidth, type Style, span, truncateRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
 import { ANSWER_INDENT, dropSeenAnswer, lastAnswer, shownAnswer, wrapAnswer } from '../../state/answer.ts';
 import { findJourneyKey } from '../../state/last-write.ts';
 import type { Message } from '../../state/messages.ts';
@@ -31,13 +32,12 @@ function render(state: State, glyphs: Glyphs): readonly Row[] {
   const isOnPage = state.overlay?.type === 'output' || state.overlay?.type === 'journey';
   if (entry === undefined || viewOf(state).shows?.(state) === 'output' || isOnPage) return [];
   const rows = drawAnswer(state, entry, glyphs);
-  const key = findJourneyKey(state, entry.id);
-  return key === null ? rows : withJourneyOffer(rows, key, state.size.columns);
+  const offer = findJourneyKey(state, entry.id) === null ? [] : drawOffer(state, 'journey', 'its journey');
+  return offer.length === 0 ? rows : withOffer(rows, [span(ANSWER_INDENT), ...offer], state.size.columns);
 }
 
 /** The offer joins the last row that has room for it, so that the view seldom moves when it appears. */
-function withJourneyOffer(rows: readonly Row[], key: string, columns: number): readonly Row[] {
-  const offer: Row = [span(ANSWER_INDENT + key, 'key'), dim(' its journey')];
+function withOffer(rows: readonly Row[], offer: Row, columns: number): readonly Row[] {
   const host = rows.findLast((row) => rowWidth(row) + rowWidth(offer) < columns);
   return host === undefined ? [...rows, offer] : rows.map((row) => (row === host ? [...row, ...offer] : row));
 }
@@ -45,14 +45,15 @@ function withJourneyOffer(rows: readonly Row[], key: string, columns: number): r
 function drawAnswer(state: State, entry: TranscriptEntry, glyphs: Glyphs): readonly Row[] {
   const { columns } = state.size;
   const command: Row = [span(` ${glyphs.prompt} `, 'key'), span(sanitizeUntrustedText(entry.line, columns), 'bold')];
-  if (entry.result === null) return [overlayOf(state)?.isModal ? command : [...command, dim('   running, Ctrl-C stops it')]];
+  if (entry.result === null)
+    return [overlayOf(state)?.isModal ? command : [...command, dim(ANSWER_INDENT + describeProgress(state, entry))]];
   const { lines, trailer, exit } = entry.result;
   if (lines.length === 0) return [];
   const failure: Style = exit === 3 ? 'warn' : 'bad';
   const draw = (text: string): Row => [span(ANSWER_INDENT + text, exit === 0 ? 'plain' : failure)];
   const wrapped = wrapAnswer(lines, columns);
   if (wrapped === null) {
-    const rest: Row = [span(`  ${keyFor(state.keymap, 'view-shell')}`, 'key'), dim(' shows all ')];
+    const rest: Row = [span('  '), ...drawOffer(state, 'view-shell', 'shows all ')];
     const first = [...command, ...draw(sanitizeUntrustedText(lines[0] ?? '', columns))];
     return [[...truncateRow(first, columns - rowWidth(rest), glyphs.ellipsis), ...rest]];
   }

@@ -7,6 +7,7 @@ import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wordin
 import { excerptAround, parseKeySearch, type TextRange, toValueSearch } from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { canChange } from '../../actions/keys.ts';
+import { drawOffer } from '../../actions/offers.ts';
 import { summarizeValue } from '../../drawing/json-rows.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, type Span, span, textRow, truncateRow } from '../../drawing/rows.ts';
@@ -160,24 +161,22 @@ function titleOf(keys: KeyList): string {
   return `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
 }
 
-const hint = ({ keymap }: State, action: string, text: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${text}`)];
-
 const joined = (parts: readonly Row[]): Row => parts.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
 
 /** The footer has no room for these keys. */
 function actionHints(state: State): Row {
   const changes = [
-    hint(state, 'new-key', 'new'),
-    hint(state, 'rename-keys', 'rename'),
-    hint(state, 'copy-keys', 'copy'),
-    hint(state, 'undo-key-change', 'undo'),
+    drawOffer(state, 'new-key', 'new'),
+    drawOffer(state, 'rename-keys', 'rename'),
+    drawOffer(state, 'copy-keys', 'copy'),
+    drawOffer(state, 'undo-key-change', 'undo'),
   ];
   return [
     span(' '),
     ...joined([
-      hint(state, 'order-keys', `order by ${nextOrderAfter(keyList.get(state).order)}`),
+      drawOffer(state, 'order-keys', `order by ${nextOrderAfter(keyList.get(state).order)}`),
       ...(canChange(state) ? changes : []),
-      hint(state, 'export-keys', 'export'),
+      drawOffer(state, 'export-keys', 'export'),
     ]),
   ];
 }
@@ -196,7 +195,7 @@ function remarkOf(state: State): Row {
   return joined(
     parts.length > 0
       ? parts
-      : [hint(state, 'key-usage', showsUsage(state) ? 'values' : 'usage'), hint(state, 'leases', 'leases')],
+      : [drawOffer(state, 'key-usage', showsUsage(state) ? 'values' : 'usage'), drawOffer(state, 'leases', 'leases')],
   );
 }
 

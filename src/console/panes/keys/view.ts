@@ -5,12 +5,12 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { canChange } from '../../actions/keys.ts';
+import { findOfferedKey } from '../../actions/offers.ts';
 import { valueRows } from '../../drawing/json-rows.ts';
 import { type Area, innerArea, type Size, sizeClass } from '../../drawing/layout.ts';
 import { panelTitle, wrapLabelled } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, sideBySide, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
 import { findDraft } from '../../state/drafts.ts';
 import { findDetail } from '../../state/key-detail.ts';
 import { overlayOf } from '../../state/pane.ts';
@@ -98,7 +98,10 @@ function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[]
   if (row === undefined) return [panelTitle('VALUE', width, glyphs)];
   const count = row.item === null || isKey(row.item) ? [] : [dim(formatCountWithNoun(row.item.keyCount, 'key'))];
   const subject = keyList.get(state).search === '' ? 'all keys in it' : 'the matches in it';
-  const hint = (action: string, text: string): Row => [span(` ${keyFor(state.keymap, action).padEnd(6)}`, 'key'), dim(text)];
+  const hint = (action: string, text: string): Row => {
+    const key = findOfferedKey(state, action);
+    return key === null ? [] : [span(` ${key.padEnd(6)}`, 'key'), dim(text)];
+  };
   return [
     panelTitle(`FOLDER ${sanitizeUntrustedText(row.key, width)}`, width, glyphs, count),
     hint('open', row.item === null ? 'closes it' : 'opens it'),

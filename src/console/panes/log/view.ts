@@ -1,4 +1,5 @@
 /** Draws the Log view: the logs with a cursor, the entries around it, and what the selected one waits for. */
+
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatPastTime } from '../../../base/text/wording.ts';
 import {
@@ -10,12 +11,12 @@ import {
   newestVisibleLogIndex,
 } from '../../../ops/explain/log-cells.ts';
 import type { LogRow } from '../../../store/replica/status.ts';
+import { drawPressOffer } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, span, textRow } from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
 import { filterOf } from '../../state/filter.ts';
 import { logsOf } from '../../state/logs.ts';
 import type { State } from '../../state/state.ts';
@@ -115,7 +116,7 @@ function drawEntries(state: State, selected: EntryId, { width, height }: Area, g
     ),
   );
   const compacted = findLeaderNode(state.status)?.status?.compactedIndex ?? 0;
-  const follow = logCursor.get(state).index === null ? 'following' : `press ${keyFor(state.keymap, 'follow')} to follow`;
-  const remark = [dim(state.moment === null ? follow : 'commands are not recorded')];
+  const follow = logCursor.get(state).index === null ? [dim('following')] : drawPressOffer(state, 'follow', 'to follow');
+  const remark = state.moment === null ? follow : [dim('commands are not recorded')];
   return [panelTitle(compacted === 0 ? 'ENTRIES' : `ENTRIES  compacted up to ${compacted}`, width, glyphs, remark), ...rows];
 }

@@ -1,10 +1,10 @@
 /** Draws the sentence of the current step of an election, and says what the cluster does meanwhile. */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
+import { drawOffer } from '../../actions/offers.ts';
 import { paragraph } from '../../drawing/panel.ts';
 import { dim, fitRows, type Row, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
 import { findOpenOutage } from '../../state/phases.ts';
 import { findPlayKey, hasNextStep, playback } from '../../state/playback.ts';
 import type { Moment } from '../../state/recording-navigator.ts';
@@ -24,14 +24,14 @@ export function drawElectionDock(state: State, { steps, of }: NonNullable<Moment
 }
 
 function describeKeys(state: State): Row {
-  const offer = (key: string, text: string): Row => [span(key, 'key'), span(` ${text}`)];
   if (!hasNextStep(state.moment))
     return state.replay
-      ? offer(keyFor(state.keymap, 'freeze'), 'goes to the end of the recording')
-      : offer('Esc', 'returns to the present');
+      ? drawOffer(state, 'freeze', 'goes to the end of the recording')
+      : drawOffer(state, 'back', 'returns to the present');
   if (playback.get(state).isPlaying) return [dim(state.overlay === null ? 'playing' : 'waiting')];
-  const key = findPlayKey(state);
-  return key === null ? offer(keyFor(state.keymap, 'event-on'), 'goes to the next step') : offer(key, 'plays from here');
+  return findPlayKey(state) === null
+    ? drawOffer(state, 'event-on', 'goes to the next step')
+    : drawOffer(state, 'play-election', 'plays from here');
 }
 
 function describePresent({ live, replay, metrics, size }: State): Row {

@@ -1,8 +1,9 @@
 /** Below every view: the step of an election, the goal of an exercise, or the narration of a scenario. */
 
 import type { GoalStatus } from '../../../ops/cluster/trace/debugger.ts';
+import { drawOffer } from '../../actions/offers.ts';
 import { paragraph } from '../../drawing/panel.ts';
-import { dim, fitRows, type Row, type Style, span, textRow } from '../../drawing/rows.ts';
+import { fitRows, type Row, type Style, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { Dock } from '../../state/pane.ts';
@@ -58,7 +59,7 @@ export const narrationDock: Dock = {
     const { reached, count, hint: help, problem, wasSolved } = debug.goal;
     if (wasSolved && problem !== null) return box('DIFFERENT OUTCOME', describeGoal(state, debug.goal, glyphs));
     const [action, offer] = reached === count ? ['quit', 'quit; raftkv-tui learn has more'] : ['hint', 'hint'];
-    const remark = reached < count && help === '' ? [] : [span(keyFor(state.keymap, action), 'key'), dim(` ${offer}`)];
+    const remark = reached < count && help === '' ? [] : drawOffer(state, action, offer);
     return box(reached === count ? 'SOLVED' : `GOAL ${reached + 1} OF ${count}`, describeGoal(state, debug.goal, glyphs), remark);
   },
   hints: () => [],

@@ -7,6 +7,7 @@ import {
   wrapTextByWord,
   wrapWithHangingIndent,
 } from '../../../base/text/cell-width.ts';
+import { describeProgress } from '../../actions/progress.ts';
 import { dim, type Row, rowWidth, type Style, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { findJourneyKey } from '../../state/last-write.ts';
@@ -23,7 +24,7 @@ export function transcriptHeight(height: number, below: number): number {
 
 export function renderTranscript(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   return state.transcript.flatMap((entry) =>
-    withJourneyOffer(entryRows(entry, width, glyphs), findJourneyKey(state, entry.id), width),
+    withJourneyOffer(entryRows(state, entry, width, glyphs), findJourneyKey(state, entry.id), width),
   );
 }
 
@@ -35,10 +36,10 @@ function withJourneyOffer(rows: readonly Row[], key: string | null, width: numbe
   return rowWidth(joined) <= width ? rows.with(-1, joined) : [...rows, offer];
 }
 
-function entryRows(entry: TranscriptEntry, width: number, glyphs: Glyphs): readonly Row[] {
+function entryRows(state: State, entry: TranscriptEntry, width: number, glyphs: Glyphs): readonly Row[] {
   const shown: Row = [dim(entry.prompt), span(sanitizeUntrustedText(entry.line, width), 'bold')];
   const soFar = (entry.soFar ?? []).map((line): Row => [span(sanitizeUntrustedText(line, width))]);
-  if (entry.result === null) return [shown, ...soFar, [dim(` ${glyphs.ellipsis} running, Ctrl-C stops it`)]];
+  if (entry.result === null) return [shown, ...soFar, [dim(` ${glyphs.ellipsis} ${describeProgress(state, entry)}`)]];
   const failureStyle = entry.result.exit === 3 ? 'warn' : 'bad';
   const style: Style = entry.result.exit === 0 ? 'plain' : failureStyle;
   const output = resultLines(entry.result, width, glyphs);

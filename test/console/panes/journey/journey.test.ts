@@ -73,6 +73,13 @@ it("leaves J to typed text, the fault menu and the user's own binding", async ()
   expect(press(own.state, ['J']).state.view).toBe('log');
 });
 
+it.each(['f', ':', '/'])('does not offer the journey while %s has given its key another meaning', async (key) => {
+  const cluster = await TracedCluster.open({ nodes: 3 });
+  const session = await typeWrite(cluster, ':put x 1', { capabilities: capabilitiesOf(cluster.driver) });
+  expect(await session.press(key)).not.toContain('its journey');
+  expect(await session.press('escape')).toContain('J its journey');
+});
+
 it('offers nothing where there is no journey, and J says why', async () => {
   const refused = await typeWrite(await TracedCluster.open({ nodes: 3 }), ':put x 1', { writable: false });
   expect(refused.text).not.toContain('its journey');

@@ -17,8 +17,7 @@ describe('leases in the console', () => {
     const { bench, kv } = await consoleWithLeases();
     await kv.put('plain', '1');
     expect(await bench.type('4', has('KEYS 1 of 1'))).not.toContain('LEFT');
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it('shows locks with their holders and waiters, and all leases', async () => {
@@ -33,8 +32,7 @@ describe('leases in the console', () => {
     expect(screen).toMatch(/jobs +host-a +1m 2\ds +1 +1: host-b|jobs +host-a +1 +1m 2\ds +1: host-b/);
     expect(screen).toMatch(/ 1 +1m 2\ds +90s +1 +jobs\/1/);
     await bench.type('\x1b', has('KEYS 1 of 2'));
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it('says so where a cluster has none', async () => {
@@ -44,7 +42,6 @@ describe('leases in the console', () => {
     await bench.type('4', has('KEYS'));
     await bench.type('L', has('This cluster has no leases.'));
     await bench.type('\x1b', has('KEYS 0'));
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 });
