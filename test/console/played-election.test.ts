@@ -161,8 +161,7 @@ describe('P', () => {
     driver.emit(fakeEvent(1_000, 'asks for pre-votes', { time: FAKE_NOW + 1, node: asNodeId('n1'), kind: 'election', raft }));
     await bench.output.until(has('P plays it step by step'));
     await bench.type('P', has('STEP 1 OF'));
-    bench.input.write('d');
-    await bench.ended;
+    await bench.detach();
   });
 
   it('is not offered on etcd', () => {
@@ -183,6 +182,27 @@ describe('a step', () => {
     [200, 60],
   ])('is drawn at %ix%i', async (columns, rows) => {
     expectScreen(await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2'), `played-election-${columns}x${rows}`);
+  });
+
+  it.each([
+    [80, 24],
+    [120, 40],
+    [170, 50],
+  ])('is marked in a diagram at %ix%i, which goes at Esc', async (columns, rows) => {
+    const session = afterKill({ size: { columns, rows } });
+    for (const round of [1, 2]) {
+      expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(/▼ .*<─+•.* n4 refuses n2: has voted/);
+      expect(await session.press('escape')).toMatch(/LIVE.*TIMELINE.*KEYS/s);
+    }
+  });
+
+  it.each([
+    [60, 24],
+    [80, 18],
+  ])('has only its sentence at %ix%i', async (columns, rows) => {
+    const text = await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2');
+    expect(text).toContain('n4 refuses n2: it has voted');
+    expect(text).not.toContain('─ ELECTION ─');
   });
 
   it('shows neither the winner nor its term in any view before they exist', async () => {

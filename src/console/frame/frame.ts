@@ -70,7 +70,7 @@ function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
   const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
   const used = view.history === undefined ? height : measureView(state, rows, height);
   const rest = { width: body.width, height: height - used };
-  const history = rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history === 'all');
+  const history = rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history ?? []);
   const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : [...framed(rows, used), ...history];
   return [...fitRows(above, height), ...panel];
 }

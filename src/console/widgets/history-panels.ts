@@ -2,14 +2,15 @@
 
 import { formatWithCommas, startOfDay } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
+import { findOfferedKey } from '../actions/offers.ts';
 import type { Area } from '../drawing/layout.ts';
 import { panelTitle } from '../drawing/panel.ts';
 import { dim, type Row, span, textRow } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
-import { keyFor } from '../input/keymap.ts';
 import { foldEvents } from '../state/event-runs.ts';
 import { memoize } from '../state/memoize.ts';
 import { shownPhases } from '../state/outage-reports.ts';
+import type { HistoryPanel } from '../state/pane.ts';
 import type { Phase } from '../state/phases.ts';
 import type { State } from '../state/state.ts';
 import { framePanel, shapesOf } from './box.ts';
@@ -29,10 +30,12 @@ const MIN_EVENTS_ROWS = 5;
 export const USUAL_LIST_ROWS = 8;
 
 /** Fills an area of at least `TIMELINE_ROWS` rows with as many of the panels as fit. */
-export function drawHistoryPanels(state: State, { width, height }: Area, glyphs: Glyphs, hasEvents: boolean): Rows {
+export function drawHistoryPanels(state: State, { width, height }: Area, glyphs: Glyphs, panels: readonly HistoryPanel[]): Rows {
   const rest = height - TIMELINE_ROWS;
-  const events = hasEvents && rest >= MIN_EVENTS_ROWS ? rest - measurePlots(state, rest - USUAL_LIST_ROWS) : 0;
-  const plots = rest - events >= SMALL_PLOT_ROWS ? rest - events : 0;
+  const hasPlots = panels.includes('plots');
+  const plotsAboveEvents = hasPlots ? measurePlots(state, rest - USUAL_LIST_ROWS) : 0;
+  const events = panels.includes('events') && rest >= MIN_EVENTS_ROWS ? rest - plotsAboveEvents : 0;
+  const plots = hasPlots && rest - events >= SMALL_PLOT_ROWS ? rest - events : 0;
   return [
     ...drawTimePanel(state, { width, height: height - plots - events }, glyphs),
     ...drawPlotPanels(state, { width, height: plots }, glyphs),
@@ -41,13 +44,15 @@ export function drawHistoryPanels(state: State, { width, height }: Area, glyphs:
 }
 
 /** A timeline of up to three rows has no frame. */
-export const drawTimePanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
-  drawTimeAt(state, shownPhases(state), Math.floor(state.wall / 1_000), width, height, glyphs);
+export function drawTimePanel(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const stepKeys = ['event-back', 'event-on'].flatMap((action) => findOfferedKey(state, action) ?? []).join(' ');
+  return drawTimeAt(state, shownPhases(state), Math.floor(state.wall / 1_000), stepKeys, width, height, glyphs);
+}
 
 const drawTimeAt = memoize(
-  ['metrics', 'traffic', 'moment', 'keymap'],
-  (state, phases: readonly Phase[], second: number, width: number, height: number, glyphs: Glyphs): Rows => {
-    const { metrics, traffic, moment, keymap } = state;
+  ['metrics', 'traffic', 'moment'],
+  (state, phases: readonly Phase[], second: number, stepKeys: string, width: number, height: number, glyphs: Glyphs): Rows => {
+    const { metrics, traffic, moment } = state;
     const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
     const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
     const timeline = {
@@ -60,7 +65,7 @@ const drawTimeAt = memoize(
       cursor: moment?.wall ?? null,
     };
     if (height <= SHORT_TIMELINE_ROWS) return drawTimeline(timeline, width, height, glyphs);
-    const keys = [keyFor(keymap, 'event-back'), keyFor(keymap, 'event-on')];
+    const offer = stepKeys === '' ? [] : [span(stepKeys, 'key'), dim(' step back and forth')];
     const { acknowledged, refused, unknown } = traffic.totals;
     const { gap, unsure } = shapesOf(glyphs);
     const hasFailures = failed.some(({ wall }) => wall > timeline.end - width * 500);
@@ -71,7 +76,7 @@ const drawTimeAt = memoize(
             ...(refused === 0 ? [] : textRow(`  ${gap} ${formatWithCommas(refused)} refused`, 'bad')),
             ...(unknown === 0 ? [] : textRow(`  ${unsure} ${formatWithCommas(unknown)} unknown`, 'warn')),
           ]
-        : [span(keys.join(' '), 'key'), dim(' step back and forth')];
+        : offer;
     const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
     return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
   },

@@ -40,6 +40,8 @@ export interface NodesScene {
   readonly lateMs?: number;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
   readonly normalLag?: number;
+  /** The sync time of each disk that is slow without a fault, in milliseconds. */
+  readonly slowDisks?: ReadonlyMap<NodeId, number>;
   /** The steps of an election, up to the one that is shown. */
   readonly steps?: readonly ElectionStep[] | undefined;
 }
@@ -52,6 +54,8 @@ interface Phrase {
 
 const CARD = { least: 13, most: 28, shortHeight: 5, height: 6 };
 const WALL_CELLS = 3;
+/** Every role fits, so that the columns of the table stay in place. */
+const ROLE_CELLS = 12;
 /** A smaller lag passes in a moment. */
 const CLOSE_ENTRIES = 64;
 
@@ -147,22 +151,23 @@ function titleOf(scene: NodesScene, { id, state }: ObservedNode, width: number):
   return textRow(name, state === 'up' ? 'bold' : 'dim');
 }
 
-/** Beside a leader that reaches `3/5`, `2/3` would read as a majority. */
-const formatVotes = ([has, needs]: readonly [number, number]): string => `${has}, needs ${needs}`;
-
 function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
   const { word, glyph, style } = nodeState(node, status);
-  const votes = countVotes(node);
   const name = word === 'leader' ? 'LEADER' : word;
-  if (votes === null || glyph !== 'candidate') return { texts: [`${glyphs[glyph]} ${name}`, name], style };
-  const short = word === 'candidate' ? 'vote' : 'pre';
-  const [tally, count] = [formatTally(...votes, glyphs), formatVotes(votes)];
-  return { texts: [`${name} ${count}`, `${name} ${tally}`, `${short} ${tally}`], style };
+  return { texts: [`${glyphs[glyph]} ${name}`, name], style };
+}
+
+/** Null unless the node asks for votes. Beside a leader that reaches `3/5`, `2/3` would read as a majority. */
+function votesOf({ glyphs }: NodesScene, node: ObservedNode): Phrase | null {
+  const votes = countVotes(node);
+  if (votes === null) return null;
+  const [has, needs] = votes;
+  return { texts: [`has ${has}, needs ${needs}`, `${has}, needs ${needs}`, formatTally(has, needs, glyphs)], style: 'warn' };
 }
 
 function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
   const { status, glyphs } = scene;
-  const { word, glyph, style } = nodeState(node, status);
+  const { word, style } = nodeState(node, status);
   const commit = String(node.status?.commitIndex ?? '-');
 
   const room = width - 2 - 2 * pad;
@@ -170,14 +175,9 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     dim(label.padEnd(room - value.length)),
     span(value, node.state === 'up' ? 'plain' : 'dim'),
   ];
-  const [role, votes, own] = [roleOf(scene, node), countVotes(node), noteOf(scene, node)];
-  // A narrow card has its votes in the bottom line, unless a problem is shown there.
-  const isSplit = votes !== null && own === null && measureTextWidth(role.texts[0] ?? '') > room;
-  const problem: Phrase | null = isSplit
-    ? { texts: [`has ${formatVotes(votes)}`, formatVotes(votes), formatTally(...votes, glyphs)], style }
-    : own;
+  const problem = noteOf(scene, node);
   const rows = [
-    renderPhrase(isSplit ? { texts: [`${glyphs[glyph]} ${word}`, word], style } : role, room),
+    renderPhrase(roleOf(scene, node), room),
     pair('term', String(node.status?.term ?? '-')),
     pair('commit', commit),
     contactOf(scene, node, room),
@@ -202,7 +202,7 @@ const stepMarkOf = ({ steps, glyphs }: NodesScene, { id }: ObservedNode): Row =>
 function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { id, status } = node;
   if (scene.steps === undefined || node.state !== 'up' || status === null) return problemOf(scene, node);
-  if (countVotes(node) !== null) return null;
+  if (countVotes(node) !== null) return votesOf(scene, node);
   const isOfElection = scene.steps.some(({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term);
   if (!isOfElection || status.votedFor === null) return problemOf(scene, node);
   const name = nameOf(scene, status.votedFor, 10);
@@ -245,38 +245,58 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   return renderPhrase({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
 }
 
-/** The worst thing about a node that its role and the walls do not show. */
+const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
+
+const describeLag = (lag: number): Phrase => warn(`${formatWithCommas(lag)} behind`, 'behind');
+
+/** The worst thing about a node that its role and the walls do not show. A candidate's votes come before minor problems. */
 function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
-  const { status, glyphs, now, lateMs = Number.POSITIVE_INFINITY } = scene;
-  const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
+  const { status, now, lateMs = Number.POSITIVE_INFINITY } = scene;
   const lag = countLaggingEntries(node, status);
-  const behind = warn(`${formatWithCommas(lag)} behind`, 'behind');
   // The log panel has the lag of a stopped node, unless the cluster reports no entries.
-  if (node.state !== 'up') return lag > 0 && !doesClusterReportLogEntries(status) ? behind : null;
+  if (node.state !== 'up') return lag > 0 && !doesClusterReportLogEntries(status) ? describeLag(lag) : null;
+
   const age = now - (node.seenAt ?? now);
   if (age > lateMs) return warn(`status is ${formatAge(age)} old`, 'old status', 'late');
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
   if (node.alarms?.length) return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
+
   const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];
+  return cutsOf(scene, node, group) ?? votesOf(scene, node) ?? minorProblemOf(scene, node, group);
+}
+
+/** The cuts between a node and the others on its side of the walls. */
+function cutsOf(scene: NodesScene, node: ObservedNode, group: readonly ObservedNode[]): Phrase | null {
+  const { status, glyphs } = scene;
   const peers = group.filter(({ state }) => state === 'up').map(({ id }) => id);
-  const [to, from] = [peers.filter((id) => isCut(status, node.id, id)), peers.filter((id) => isCut(status, id, node.id))];
-  if (to.length + from.length > 0) {
-    const { wall } = shapesOf(glyphs);
-    const lost = to.length > 0 ? to : from;
-    const names = lost.map((id) => nameOf(scene, id, 10)).join(' ');
-    let way = '';
-    if (to.length === 0) way = 'from ';
-    else if (from.length === 0) way = 'to ';
-    const long = `cannot ${to.length > 0 ? 'reach' : 'hear'} ${names}`;
-    return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
-  }
+  const to = peers.filter((id) => isCut(status, node.id, id));
+  const from = peers.filter((id) => isCut(status, id, node.id));
+  if (to.length + from.length === 0) return null;
+
+  const { wall } = shapesOf(glyphs);
+  const lost = to.length > 0 ? to : from;
+  const names = lost.map((id) => nameOf(scene, id, 10)).join(' ');
+  let way = '';
+  if (to.length === 0) way = 'from ';
+  else if (from.length === 0) way = 'to ';
+  const long = `cannot ${to.length > 0 ? 'reach' : 'hear'} ${names}`;
+  return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
+}
+
+function minorProblemOf(scene: NodesScene, node: ObservedNode, group: readonly ObservedNode[]): Phrase | null {
+  const { status, slowDisks, normalLag = 0 } = scene;
   const fault = status.faults.findLast(
     (each) => each.nodes.includes(node.id) && each.kind !== 'partition' && each.kind !== 'isolate' && !isOvertaken(each, node),
   );
   if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
+
+  const syncMs = slowDisks?.get(node.id);
+  if (syncMs !== undefined) return warn(`slow disk ${formatCompactTime(syncMs)}`, 'slow disk', 'slow');
+
   if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
-  return lag > Math.max(CLOSE_ENTRIES, scene.normalLag ?? 0) ? behind : null;
+  const lag = countLaggingEntries(node, status);
+  return lag > Math.max(CLOSE_ENTRIES, normalLag) ? describeLag(lag) : null;
 }
 
 function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly Row[] {
@@ -288,8 +308,7 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
       ...titleOf(scene, node, Math.floor(width / 3)),
       ...stepMarkOf(scene, node),
     ]),
-    // A role has room for the votes of an election, so that the columns stay in place.
-    column('', 90, (node) => renderPhrase(roleOf(scene, node), width < 60 ? 12 : 17), { minWidth: width < 60 ? 12 : 17 }),
+    column('', 90, (node) => renderPhrase(roleOf(scene, node), ROLE_CELLS), { minWidth: ROLE_CELLS }),
     column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
     column('', 70, (node) => [dim('commit '), span(String(node.status?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),

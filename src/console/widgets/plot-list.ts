@@ -6,6 +6,7 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import type { Style } from '../drawing/rows.ts';
 import type { MetricsHistory, MetricsSample } from '../state/metrics.ts';
 import { MIB, type NodeReadings, type Reading } from '../state/node-readings.ts';
+import { SLOW_SYNC_MS } from '../state/slow-disks.ts';
 
 interface PlotBase {
   readonly title: string;
@@ -47,8 +48,8 @@ export const NODE_PLOTS: readonly NodePlot[] = [
     figure: 'syncMs',
     about: 'longest sync',
     text: formatCompactTime,
-    least: 50,
-    high: 50,
+    least: SLOW_SYNC_MS,
+    high: SLOW_SYNC_MS,
     none: 'no recent syncs',
   },
   REACTION_TIME,
@@ -66,7 +67,7 @@ const COMMIT_TIME: Plot = {
   text: formatCompactTime,
   least: 10,
   high: 100,
-  none: 'no recent writes',
+  none: 'needs steady writes',
 };
 export const UNCOMMITTED: Plot = {
   title: 'NOT YET COMMITTED',

@@ -84,6 +84,7 @@ it('tells a screen reader once which values differ', async () => {
 
 it('gives rows to the plots only while a delay is high', async () => {
   const cluster = await open();
+  await cluster.session.send({ type: 'resize', size: { columns: 170, rows: 52 } });
   expect(cluster.session.text).toMatch(/DISK SYNC.*\n[│ ▁a-z]+\n╰/);
   await play(cluster, 'disk n2 --slow 80ms', 'put color blue');
   expect(await cluster.pass(4_000)).toMatch(/DISK SYNC.*\n.*\n╰/);

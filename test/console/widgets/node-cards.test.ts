@@ -56,6 +56,13 @@ describe('the cards', () => {
     expect(lines[4]).toMatch(/commit +3500.*commit +2400/);
   });
 
+  it.each([60, 80, 120, 200])('keep the votes of a candidate apart from its role at %i columns', (width) => {
+    const drawn = text(partitionedUnderLoad(), width, 8);
+    expect(drawn).toContain('◐ pre-vote');
+    expect(drawn).toContain('2, needs 3');
+    expect(drawn).not.toMatch(/pre-vote [\d●]/);
+  });
+
   it('do not promise writes to a majority with bad links', () => {
     expect(text(withFaults('isolate n5', 'link n1 n2 --drop 1 --only append'))).toMatch(/majority +╳/);
   });
@@ -72,7 +79,7 @@ describe('the cards', () => {
 
   it('become a table with the same wall if they do not fit', () => {
     expect(text(partitionedUnderLoad(), 60, 8)).toMatch(
-      /n3 +○ follower +term 2 +commit 3500.*\n.*╳ below is the minority.*\n.*n4 +pre-vote/,
+      /n3 +○ follower +term 2 +commit 3500.*\n.*╳ below is the minority.*\n.*n4 +◐ pre-vote/,
     );
   });
 

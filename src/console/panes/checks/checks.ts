@@ -22,7 +22,7 @@ export const checksView: View = {
   title: 'Checks',
   key: '9',
   about: "Raft's invariants and linearizability",
-  history: 'all',
+  history: ['events'],
   keys: [...TRAFFIC_KEYS, OPEN, FILTER, QUIET_FAULT_MENU, WHY_PROBLEM, ...HEAL_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('checks')],
   isLive: true,

@@ -67,7 +67,7 @@ export const clientsView: View = {
   title: 'Clients',
   key: 'C',
   about: 'the applications that call each node',
-  history: 'all',
+  history: ['events'],
   keys: [...TRAFFIC_KEYS, FILTER, COPY, FAULT_MENU, ...HEAL_KEYS, WHY_PROBLEM, ...MOVE_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
   filters: [wordFilter('clients')],
   list: (state) => {

@@ -26,7 +26,7 @@ import { markKeys, recentKeysDueInMs, requestRecentKeys } from '../../state/rece
 import type { State } from '../../state/state.ts';
 import { findLogFold } from '../../widgets/log-fold.ts';
 import { electionTrace } from './election-diagram.ts';
-import { trackFirstSteps } from './first-steps.ts';
+import { trackFirstSteps, trackJourney } from './first-steps.ts';
 import { renderClusterOverview } from './overview.ts';
 
 /** The cursor moves in the order of the cards. */
@@ -78,6 +78,7 @@ export const clusterView: View = {
   update: (state, message) => {
     if (message.type === 'trace') return electionTrace.set(state, { rows: message.trace?.rows ?? [] });
     if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment') return trackFirstSteps(state);
+    if (message.type === 'key') return trackJourney(state);
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];
     return markKeys(
       state,

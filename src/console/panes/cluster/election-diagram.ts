@@ -13,11 +13,12 @@ import { REFUSAL_RULES } from '../../../ops/explain/election-sentences.ts';
 import { type ElectionStep, listLastElectionSteps } from '../../../ops/explain/election-steps.ts';
 import { isCandidacy } from '../../../ops/explain/explanation-context.ts';
 import { findCommittedTerm } from '../../../ops/explain/status-at-step.ts';
+import { findOfferedKey } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { dim, type Row, type Span, type Style, span, textRow } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { memoize } from '../../state/memoize.ts';
-import { canPlayLastElection, findPlayKey } from '../../state/playback.ts';
+import { canPlayLastElection } from '../../state/playback.ts';
 import { slot } from '../../state/slot.ts';
 import type { State } from '../../state/state.ts';
 import { drawBox, shapesOf } from '../../widgets/box.ts';
@@ -37,7 +38,7 @@ export function drawElectionPanel(state: State, { width, height }: Area, glyphs:
   const { moment, status } = state;
   const steps = moment?.election?.steps ?? findLastSteps(state, listVoters(status).length, findCommittedTerm(status));
   const ids = status.nodes.map(({ id }) => id).join(' ');
-  const key = moment?.election === undefined && canPlayLastElection(state) ? findPlayKey(state) : null;
+  const key = moment?.election === undefined && canPlayLastElection(state) ? findOfferedKey(state, 'play-election') : null;
   return drawPanel(state, steps, electionTrace.get(state).rows, ids, key, width, height, glyphs);
 }
 

@@ -1,16 +1,22 @@
 /**
- * The experiment that the Keys panel suggests for an empty store. Its first step writes a key, so the others stay below
- * that key until the user has finished them or has gone on to something else.
+ * The experiment that the Keys panel suggests for an empty store, and the steps that lead on from it. Its first step writes a key,
+ * so the others stay below that key until the user has finished them or has gone on to something else.
  */
 
+import type { ActiveFault } from '../../../ops/cluster/driver.ts';
+import { listVoters } from '../../../ops/explain/connectivity.ts';
+import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
 import { ownActionOf } from '../../actions/keys.ts';
 import { dim, type Row, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
+import { findJourneyKey, lastWrite } from '../../state/last-write.ts';
+import { overlayOf } from '../../state/pane.ts';
 import { findPlayKey } from '../../state/playback.ts';
 import { countKeys } from '../../state/recent-keys.ts';
 import { slot } from '../../state/slot.ts';
 import { readOnlyReason, type State } from '../../state/state.ts';
+import { chooseUnusedKey } from './unused-key.ts';
 
 interface Step {
   readonly text: string;
@@ -18,10 +24,17 @@ interface Step {
   readonly isDone?: boolean;
 }
 
-const experiment = slot<{ readonly phase: 'none' | 'begun' | 'killed'; readonly hasWatched: boolean }>({
-  phase: 'none',
-  hasWatched: false,
-});
+/** `recovered`: the killed node is back, and the further steps are shown. */
+type Phase = 'none' | 'begun' | 'killed' | 'recovered';
+
+interface Experiment {
+  readonly phase: Phase;
+  readonly hasWatched: boolean;
+  readonly hasFollowed: boolean;
+  readonly hasSplit: boolean;
+}
+
+const experiment = slot<Experiment>({ phase: 'none', hasWatched: false, hasFollowed: false, hasSplit: false });
 
 /** A user with more keys than this needs no guidance. */
 const MAX_KEYS = 3;
@@ -33,23 +46,71 @@ const MEANINGS: readonly Row[] = [
 ];
 
 export function trackFirstSteps(state: State): State {
-  const isWatching = state.moment?.election !== undefined && experiment.get(state).phase === 'killed';
-  if (state.moment !== null) return isWatching ? experiment.set(state, { hasWatched: true }) : state;
-  const [{ phase }, count, { faults }] = [experiment.get(state), countKeys(state), state.status];
-  if (phase === 'none' && count !== 0) return state;
-  const hasLeft = (count ?? 0) > MAX_KEYS || faults.length > 1 || faults.some(({ action }) => action.type !== 'kill');
-  const isFinished = phase === 'killed' && faults.length === 0 && count !== 0;
-  const reached = faults.length === 0 ? 'begun' : 'killed';
-  const next = hasLeft || isFinished ? 'none' : reached;
-  return next === phase ? state : experiment.reset(state, { phase: next });
+  const { phase, hasSplit } = experiment.get(state);
+  if (state.moment !== null) {
+    const isWatching = state.moment.election !== undefined && phase === 'killed';
+    return isWatching ? experiment.set(state, { hasWatched: true }) : state;
+  }
+
+  const next = findNextPhase(state);
+  if (next !== phase) return next === 'none' ? experiment.reset(state) : experiment.set(state, { phase: next });
+  return phase === 'recovered' && !hasSplit && state.status.faults.some(isSplit)
+    ? experiment.set(state, { hasSplit: true })
+    : state;
+}
+
+/** A journey counts as seen even if the user opens it before the steps suggest it. */
+export function trackJourney(state: State): State {
+  const isNew = state.overlay?.type === 'journey' && !experiment.get(state).hasFollowed;
+  return isNew ? experiment.set(state, { hasFollowed: true }) : state;
+}
+
+const isSplit = ({ kind }: ActiveFault): boolean => kind === 'partition' || kind === 'isolate';
+
+function findNextPhase(state: State): Phase {
+  const { phase } = experiment.get(state);
+  const { faults } = state.status;
+  const count = countKeys(state);
+  if ((phase === 'none' && count !== 0) || (count ?? 0) > MAX_KEYS) return 'none';
+  if (phase === 'recovered') return state.lesson === null && faults.every(isSplit) ? 'recovered' : 'none';
+  if (faults.length > 1 || faults.some(({ action }) => action.type !== 'kill')) return 'none';
+  if (faults.length === 1) return 'killed';
+  return phase === 'killed' ? 'recovered' : 'begun';
 }
 
 function listSteps(state: State): readonly Step[] {
-  const { keymap, capabilities, status } = state;
-  const [{ phase, hasWatched }, isEmpty] = [experiment.get(state), countKeys(state) === 0];
+  const { phase } = experiment.get(state);
   const isGuided =
-    state.lesson !== null || state.narration !== null || state.torture !== null || capabilities.has('virtual-time');
+    state.lesson !== null || state.narration !== null || state.torture !== null || state.capabilities.has('virtual-time');
   if (phase === 'none' || isGuided || state.replay || state.moment !== null || state.traffic.isRunning) return [];
+  // In the fault menu, the keys of the steps would inject faults.
+  if (overlayOf(state)?.kind === 'menu') return [];
+  return phase === 'recovered' ? listFurtherSteps(state) : listExperimentSteps(state);
+}
+
+function listFurtherSteps(state: State): readonly Step[] {
+  const { keymap, capabilities, status } = state;
+  if (readOnlyReason(state) !== null) return [];
+  const { hasFollowed, hasSplit } = experiment.get(state);
+  const key = (action: string): string => keyFor(keymap, action);
+
+  const journeyKeys =
+    findJourneyKey(state, lastWrite.get(state).id) ?? `${key('command')}put ${chooseUnusedKey(state)} 1, then ${key('journey')}`;
+  const follow = { text: 'Follow a write', keys: journeyKeys, isDone: hasFollowed };
+  const splitKeys = ownActionOf(state, 'm') === undefined ? `${key('fault-menu')}, then m` : key('fault-menu');
+  const split = { text: 'Split the cluster', keys: splitKeys, isDone: hasSplit };
+  // Each lesson needs a certain number of nodes, and this command starts them.
+  const learn = { text: 'Take a lesson', keys: 'raftkv-tui learn' };
+
+  const canFollow = doesClusterReportLogEntries(status);
+  const canSplit = capabilities.has('link-faults') && listVoters(status).length >= 3;
+  return [...(canFollow ? [follow] : []), ...(canSplit ? [split] : []), learn];
+}
+
+function listExperimentSteps(state: State): readonly Step[] {
+  const { keymap, capabilities, status } = state;
+  const { phase, hasWatched } = experiment.get(state);
+  const isEmpty = countKeys(state) === 0;
   const key = (action: string): string => keyFor(keymap, action);
   const hasArrows = ['left', 'right'].every((name) => keymap.some(({ action, keys }) => action === name && keys.includes(name)));
   const write = { text: 'Write a key', keys: `${key('command')}put hello world`, isDone: !isEmpty };

@@ -1,4 +1,4 @@
-/** Draws the first view: the nodes, their logs, the timeline, plots, and keys beside the last election and events. */
+/** Draws the first view: the nodes, their logs, the timeline, keys and events. A large screen adds plots and the last election. */
 
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
@@ -11,6 +11,7 @@ import { filterOf, visibleNodes } from '../../state/filter.ts';
 import { lateAfterMs } from '../../state/liveness.ts';
 import { canPlayElections } from '../../state/playback.ts';
 import { normalLagOf } from '../../state/rate.ts';
+import { findSlowDisks } from '../../state/slow-disks.ts';
 import type { State } from '../../state/state.ts';
 import { beside, blanks, framePanel, joinFrames } from '../../widgets/box.ts';
 import { hasUnexplainedProblem, renderFindingsPanel } from '../../widgets/findings.ts';
@@ -41,8 +42,8 @@ const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;
 const MIN_EVENTS_CELLS = 36;
-/** A large terminal shows the last election between the keys and the events. */
-const ELECTION = { cells: 68, leastRows: 12, keysCells: 48 };
+/** A large terminal shows the last election between the keys and the events. `playedRows` hold the last four steps. */
+const ELECTION = { cells: 68, leastRows: 12, playedRows: 7, keysCells: 48 };
 const LOG_TITLE_CELLS = 10;
 /** A frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
@@ -77,6 +78,13 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     ...framePanel(problems, area.width, findings, glyphs),
   ];
   const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs, hintRows.length === 0 ? hint : []);
+  const below = { width, height: logs + time + rest };
+  if (side === 0 && canDrawPlayedElection(state, below)) {
+    // The logs decide the votes, so they stay if there is room.
+    const shownLogs = below.height - logs >= ELECTION.leastRows ? logPanel : [];
+    return [...upper, ...shownLogs, ...drawPlayedElection(state, { width, height: below.height - shownLogs.length }, glyphs)];
+  }
+
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
@@ -87,6 +95,19 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
   const details = node === undefined ? [] : renderNodeDetails(state, node, side - 2, glyphs);
   const left = main.map((row) => fitRow(row, area.width, glyphs.ellipsis));
   return [...beside([left, framePanel(details, side, main.length, glyphs)]), ...lower];
+}
+
+const canDrawPlayedElection = ({ moment }: State, { width, height }: Area): boolean =>
+  moment?.election !== undefined && width >= ELECTION.cells && height >= ELECTION.playedRows;
+
+/** While an election plays, its diagram takes the place of the other panels. The events stay if they fit beside it. */
+function drawPlayedElection(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
+  const eventsCells = width - ELECTION.cells;
+  if (eventsCells < MIN_EVENTS_CELLS) return drawElectionPanel(state, { width, height }, glyphs);
+  return beside([
+    drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
+    drawEventsPanel(state, { width: eventsCells, height }, glyphs),
+  ]);
 }
 
 /** The subject of the lesson comes first: the programs or the nodes, and right below them the keys. */
@@ -153,6 +174,7 @@ function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     roundTrips,
     shown: visibleNodes(state),
     steps: state.moment?.election?.steps,
+    slowDisks: findSlowDisks(state),
   };
   return fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, height), height);
 }
@@ -173,7 +195,9 @@ function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Are
 
 function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   if (height === 0) return [];
-  const plots = state.debug === null && state.lesson === null ? measurePlots(state, height - USUAL_LIST_ROWS) : 0;
+  // The Metrics view has the same plots, and only a large screen has rows to spare for them.
+  const hasPlots = sizeClass(state.size) === 'L' && state.debug === null && state.lesson === null;
+  const plots = hasPlots ? measurePlots(state, height - USUAL_LIST_ROWS) : 0;
   return [
     ...drawPlotPanels(state, { width, height: plots }, glyphs),
     ...drawLists(state, { width, height: height - plots }, glyphs),
@@ -197,6 +221,7 @@ function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
       drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
       drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
     ]);
+  if (canDrawPlayedElection(state, { width, height })) return drawPlayedElection(state, { width, height }, glyphs);
   if (width - keys < MIN_EVENTS_CELLS) return drawKeysPanel(state, panel, { width, height }, glyphs);
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),

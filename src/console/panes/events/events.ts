@@ -4,13 +4,13 @@ import { clamp } from '../../../base/numbers.ts';
 import { formatWithCommas, startOfDay } from '../../../base/text/wording.ts';
 import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
+import { drawPressOffer } from '../../actions/offers.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, panelTitle } from '../../drawing/panel.ts';
 import { dim, highlight, type Row, span, textRow, withText } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
-import { keyFor } from '../../input/keymap.ts';
 import type { EventRow } from '../../state/event-runs.ts';
 import { visibleEvents } from '../../state/events.ts';
 import { filterOf, wordFilter } from '../../state/filter.ts';
@@ -50,7 +50,7 @@ export const eventsView: View = {
   title: 'Events',
   key: '5',
   about: 'elections, faults and commands',
-  history: 'plots',
+  history: ['plots'],
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
@@ -89,7 +89,7 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
     [
       ...(dropped > 0 ? [span(`${formatWithCommas(dropped)} dropped  `, 'warn')] : []),
       ...filterRemark(filter),
-      dim(selection.get(state).seq === null ? 'following' : `press ${keyFor(state.keymap, 'follow')} to follow`),
+      ...(selection.get(state).seq === null ? [dim('following')] : drawPressOffer(state, 'follow', 'to follow')),
     ],
   );
   if (all.length === 0) return [title, textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim')];

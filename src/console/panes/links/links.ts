@@ -6,6 +6,7 @@ import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../../ops/explain/link-rule.ts';
 import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
+import { drawOffer } from '../../actions/offers.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
 import { TRAVEL_KEYS } from '../../actions/travel.ts';
 import type { Area } from '../../drawing/layout.ts';
@@ -55,7 +56,7 @@ export const linksView: View = {
   title: 'Links',
   key: '3',
   about: 'the network between the nodes',
-  history: 'all',
+  history: ['plots', 'events'],
   isMain: true,
   keys: [
     ...TRAFFIC_KEYS,
@@ -148,9 +149,10 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
 }
 
 /** Draws hints for keys that change the selected network link and do not fit into a small footer. */
-function editKeys({ keymap, capabilities }: State): Row {
+function editKeys(state: State): Row {
+  const { capabilities } = state;
   if (!capabilities.has('link-faults')) return [];
-  const part = (action: string, does: string): Row => [span(keyFor(keymap, action), 'key'), dim(` ${does}   `)];
+  const part = (action: string, does: string): Row => drawOffer(state, action, `${does}   `);
   return [
     span(' '),
     ...part('link-slower', '10 ms slower'),
@@ -203,5 +205,5 @@ function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): read
   const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
   const undoes = back === null ? '' : `, ${keyFor(keymap, 'undo')} goes back to ${back}`;
   const heals = `   ${keyFor(keymap, 'cut-link')} heals it${undoes}`;
-  return [[span(` fault ${fault.id}: ${fault.label.slice(0, 120)}`, 'warn'), dim(heals)]];
+  return [[span(` fault ${fault.id}: ${fault.label.slice(0, 120)}`, 'warn'), dim(state.overlay === null ? heals : '')]];
 }

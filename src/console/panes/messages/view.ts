@@ -4,6 +4,7 @@ import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { ObservedNode } from '../../../ops/cluster/driver.ts';
 import type { DebuggerStatus } from '../../../ops/cluster/trace/debugger.ts';
 import { rpcNameOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
+import { findOfferedKey } from '../../actions/offers.ts';
 import type { Area } from '../../drawing/layout.ts';
 import { filterRemark, paragraph } from '../../drawing/panel.ts';
 import { clickable, dim, fitRows, highlight, type Row, span, textRow } from '../../drawing/rows.ts';
@@ -49,7 +50,7 @@ export function renderTraceView(state: State, { width, height }: Area, glyphs: G
   const next = debug === null ? 0 : Math.min(44, Math.floor(width * 0.3));
   // A lesson has few messages, so the timeline and the events get the rows that they leave.
   const spare = state.lesson === null ? 0 : room - why.length - Math.max(LESSON_HEIGHT, past.length + 2);
-  const history = spare < TIMELINE_ROWS ? [] : drawHistoryPanels(state, { width, height: spare }, glyphs, true);
+  const history = spare < TIMELINE_ROWS ? [] : drawHistoryPanels(state, { width, height: spare }, glyphs, ['plots', 'events']);
   const area = { width: width - next, height: room - why.length - history.length };
   const omitted = traceView.get(state).trace?.omitted ?? 0;
   const groups = groupNodes(status).map(({ nodes }) => nodes.map(({ id }) => id).join(' '));
@@ -106,7 +107,9 @@ function drawLogBox(state: State, { width, height }: Area, hasCards: boolean, gl
 }
 
 /** The keys that can act on the chosen node now. */
-function drawActions({ keymap, status: { leader } }: State, { nextWrite }: DebuggerStatus, node: ObservedNode): Row {
+function drawActions(state: State, { nextWrite }: DebuggerStatus, node: ObservedNode): Row {
+  const { keymap } = state;
+  const { leader } = state.status;
   const isUp = node.state === 'up';
   const follows = isUp && node.status?.role !== 'leader';
   const actions = [
@@ -117,7 +120,7 @@ function drawActions({ keymap, status: { leader } }: State, { nextWrite }: Debug
     ['time-out', `time out ${node.id}`, follows],
   ] as const;
   return actions
-    .filter(([, , isOffered]) => isOffered)
+    .filter(([action, , isOffered]) => isOffered && findOfferedKey(state, action) !== null)
     .flatMap(([action, text], i) => [span(`${i === 0 ? '' : '  '}${keyFor(keymap, action)} `, 'key'), span(text)]);
 }
 

@@ -25,7 +25,21 @@ it.each([
   await cluster.type('why leader');
   expect(await cluster.press('escape')).toMatch(/6\. Bring it back +u/);
   await cluster.press('u');
-  expect(await cluster.pass(2_000)).not.toMatch(/│ \d\. /);
+  expect(await cluster.pass(2_000)).toMatch(
+    /hello +world.*1\. Follow a write +:put x 1, then J.*2\. Split the cluster +f, then m/s,
+  );
+  await cluster.press('f');
+  await cluster.pass(1_000);
+  await cluster.press('m');
+  expect(await cluster.pass(2_000)).toContain('╳╳╳');
+  await cluster.press('H');
+  expect(await cluster.pass(4_000)).toMatch(/Split the cluster +✓.*3\. Take a lesson +raftkv-tui learn/s);
+
+  await cluster.type('put x mine');
+  expect(await cluster.pass(1_000)).toMatch(/x +mine.*hello +world/s);
+  expect(cluster.session.text).not.toContain(':put x 1');
+  for (const key of ['y', 'z']) await cluster.type(`put ${key} 1`);
+  expect(await cluster.pass(1_000)).not.toMatch(/│ \d\. /);
 });
 
 it('offers only what the console may do', async () => {

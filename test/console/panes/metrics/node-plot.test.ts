@@ -10,8 +10,8 @@ import type { State } from '../../../../src/console/state/state.ts';
 import { drawPlotPanels } from '../../../../src/console/widgets/plots.ts';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
-import { consoleState } from '../../../support/console-state.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeIds, fakeLog, fakePeer, withNode } from '../../../support/fake-picture.ts';
+import { consoleState, press, screenText } from '../../../support/console-state.ts';
+import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeIds, fakeLog, fakePeer, withNode } from '../../../support/fake-picture.ts';
 
 /** The percentiles still hold an old spike. */
 const timings = (syncMs: number | null): Partial<MemberStatus> => ({
@@ -137,4 +137,27 @@ it.each([1, 5, 9])('fills each size exactly with %i nodes that have long names',
 it('scales to a disk that is slow now, and not to an earlier hang', () => {
   const state = watch(withNode(healthy(), 'n2', {}, timings(600)), withNode(healthy(), 'n3', {}, { diskWaitMs: 20_000 }));
   expect(plotRows(state, 'DISK SYNC').join('\n')).toMatch(/n2 +600ms ▁+▅+\nn3 +2ms ↑+▁+/);
+});
+
+it('keeps the plots out of the first view below the large size, and out of Faults, Checks and Clients', () => {
+  const hasPlots = (view: string, columns: number, rows: number): boolean =>
+    screenText(press({ ...watch(healthy()), size: { columns, rows } }, [view]).state).includes('DISK SYNC TIME');
+  expect([hasPlots('1', 120, 40), hasPlots('1', 169, 60), hasPlots('1', 200, 60)]).toEqual([false, false, true]);
+  for (const view of '79C') expect([hasPlots(view, 120, 40), hasPlots(view, 200, 60)]).toEqual([false, false]);
+});
+
+it.each([3, 5, 9])('names a disk that is slow without a fault in the first view of %i nodes', (count) => {
+  const allSlow = fakeIds(count).reduce((status, id) => withNode(status, id, {}, timings(210)), healthy(count));
+  expect(screenText(watch(allSlow)).match(/slow disk/g)).toHaveLength(count);
+});
+
+it('calls no disk slow for one spike, a busy process or a healed fault', () => {
+  const slow = withNode(healthy(), 'n2', {}, timings(210));
+  const isCalledSlow = (state: State): boolean => /─ slow disk/.test(screenText(state));
+  expect(isCalledSlow(watch(slow, healthy()))).toBe(true);
+  expect(isCalledSlow(watch(healthy(), slow))).toBe(false);
+  expect(isCalledSlow({ ...watch(slow, healthy()), wall: FAKE_NOW - 8_000 })).toBe(false);
+  expect(isCalledSlow(watch(withNode(slow, 'n2', {}, { loopDelay: { p99Ms: 200, maxMs: 200, recentMaxMs: 200 } })))).toBe(false);
+  const healed = { ...fakeFault(1, 'disk n2 --slow 100ms', { kind: 'disk' }), until: FAKE_NOW - 1_000 };
+  expect(isCalledSlow(watch({ ...slow, endedFaults: [healed] }))).toBe(false);
 });
