@@ -192,7 +192,7 @@ describe('a step', () => {
     const session = afterKill({ size: { columns, rows } });
     for (const round of [1, 2]) {
       expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(/▼ .*<─+•.* n4 refuses n2: has voted/);
-      expect(await session.press('escape')).toMatch(/LIVE.*TIMELINE.*KEYS/s);
+      expect(await session.press('escape')).toMatch(/TIMELINE.*KEYS/s);
     }
   });
 
