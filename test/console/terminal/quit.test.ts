@@ -35,8 +35,10 @@ describe.each([true, false])('d in a console that owns its nodes: %s', (ownsNode
     for (const next of [[], ['d'], ['d', 'd'], ['enter'], ['escape', 'y'], ['n', 'y']]) expect(quits(['d', ...next])).toEqual([]);
   });
 
-  it.each(['dynamic', 'dying', 'del'])('does not quit when %s is typed', (text) => {
-    expect(quits([text], 120)).toEqual([]);
-    expect(promptOf(press(state, [text], 120).state)).toBe(text);
+  it.each(['dynamic', 'dying', 'del', 'today', 'lady', 'already'])('does not quit when %s is typed', (text) => {
+    for (const gapMs of [120, 400]) {
+      expect(quits([text], gapMs)).toEqual([]);
+      expect(promptOf(press(state, [text], gapMs).state)).toBe(text);
+    }
   });
 });
