@@ -31,7 +31,7 @@ describe.each([true, false])('d in a console that owns its nodes: %s', (ownsNode
 
   it('asks, and only y confirms', () => {
     expect(screenText(press(state, ['4', 'd']).state)).toMatch(/quit: the nodes keep running.* y\/N/);
-    expect(quits(['d', 'y'])).toEqual([{ type: 'quit', detach: true }]);
+    for (const keys of ['dy', 'dyy']) expect(quits([keys])).toEqual([{ type: 'quit', detach: true }]);
     for (const next of [[], ['d'], ['d', 'd'], ['enter'], ['escape', 'y'], ['n', 'y']]) expect(quits(['d', ...next])).toEqual([]);
   });
 
