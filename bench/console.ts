@@ -95,7 +95,7 @@ class Watched {
   }
 
   async leave(): Promise<void> {
-    this.#pty.write('d');
+    this.#pty.write('q');
     await this.exited;
   }
 }

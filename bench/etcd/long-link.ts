@@ -25,7 +25,9 @@ function createDevice(): void {
 export async function lengthen(roundTripMs: number, ports: readonly number[]): Promise<() => Promise<void>> {
   createDevice();
   const program = `EXEC:${process.execPath} ${join(import.meta.dirname, 'delay-line.ts')} ${roundTripMs / 2},nofork`;
-  const line = spawn('socat', [`TUN,tun-name=${DEVICE},iff-no-pi,nonblock`, program], { stdio: ['ignore', 'ignore', 'inherit', 'pipe'] });
+  const line = spawn('socat', [`TUN,tun-name=${DEVICE},iff-no-pi,nonblock`, program], {
+    stdio: ['ignore', 'ignore', 'inherit', 'pipe'],
+  });
   await new Promise((resolve, reject) => {
     line.stdio[3]?.once('data', resolve);
     line.once('error', reject).once('exit', () => reject(new Error('socat could not open the TUN device')));
@@ -34,7 +36,9 @@ export async function lengthen(roundTripMs: number, ports: readonly number[]): P
   // The rule for local addresses comes first, unless it is moved.
   ip('rule add pref 100 lookup local');
   ip('rule del pref 0');
-  const rules = ports.flatMap((port) => ['sport', 'dport'].map((end) => `pref 10 iif lo ipproto tcp ${end} ${port} lookup ${TABLE}`));
+  const rules = ports.flatMap((port) =>
+    ['sport', 'dport'].map((end) => `pref 10 iif lo ipproto tcp ${end} ${port} lookup ${TABLE}`),
+  );
   for (const rule of rules) ip(`rule add ${rule}`);
 
   return async () => {
