@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 
 const FIRST_RELEASE = 'c33900a';
-export const PREVIOUS_RELEASE = 'a09f4d30';
+export const PREVIOUS_RELEASE = '31fbc37f';
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
 /** The build needs the history of the repository and npm's registry, so only full searches make it. */
