@@ -26,7 +26,10 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
   turns: { type: 'string', default: '10' },
   sets: { type: 'string', default: '20' },
 });
-const [clients, calls, turns, sets] = [Number(values.clients), Number(values.calls), Number(values.turns), Number(values.sets)];
+const clients = Number(values.clients);
+const calls = Number(values.calls);
+const turns = Number(values.turns);
+const sets = Number(values.sets);
 const HERE = resolve(import.meta.dirname, '..');
 const VALUE = values.load === 'put-2k' ? randomBytes(2_048) : 'x'.repeat(256);
 const WARM_UP_TURNS = 3;
@@ -65,7 +68,8 @@ async function startCluster(build: string): Promise<{ turn(): Promise<Cost>; sto
   };
   await client.put('key', VALUE);
   const turn = async (): Promise<Cost> => {
-    const [before, startedAt] = [await processorMs(), performance.now()];
+    const before = await processorMs();
+    const startedAt = performance.now();
     let left = calls;
     const work = async (_: unknown, at: number): Promise<void> => {
       const target = targets[at % targets.length] ?? client;
@@ -100,7 +104,8 @@ printMarkdown(tableHead(['set', 'µs a call, other', 'µs a call, this', 'proces
 try {
   for (let set = 1; set <= sets; set += 1) {
     const [other, own] = await measureSet(set % 2 === 0);
-    const [processor, rate] = [own.processorMs / other.processorMs, other.elapsedMs / own.elapsedMs];
+    const processor = own.processorMs / other.processorMs;
+    const rate = other.elapsedMs / own.elapsedMs;
     ratios.push({ processor, rate });
     const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (calls * turns)).toFixed(1));
     printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));

@@ -46,7 +46,9 @@ function honest({ operations, keys, clients, unknown, revisions }: Load, random:
   return plans.map(({ process, call, end, number }): RecordedOperation => {
     const key = `k${random.integer(0, keys)}`;
     const lost = random.next() < unknown;
-    const [kind, value, current] = [random.next(), `v${number}`, data.get(key) ?? null];
+    const kind = random.next();
+    const value = `v${number}`;
+    const current = data.get(key) ?? null;
     const changes = kind < 0.5 && !(lost && random.next() < 0.5);
     if (changes) {
       data.set(key, value);
@@ -68,7 +70,9 @@ function honest({ operations, keys, clients, unknown, revisions }: Load, random:
 
 for (const load of LOADS) {
   const times: number[] = [];
-  let [verdict, states, parseMs] = ['', 0, 0];
+  let verdict = '';
+  let states = 0;
+  let parseMs = 0;
   for (let trial = 0; trial < (load.operations > 50_000 ? 1 : 5); trial += 1) {
     const text = honest(load, createSeededRandom(trial))
       .map((operation) => `${encodeRecordedOperation(operation)}\n`)

@@ -37,7 +37,8 @@ interface Time {
 }
 
 async function timed(work: () => Promise<unknown>): Promise<Time> {
-  const [from, cpu] = [performance.now(), process.threadCpuUsage()];
+  const from = performance.now();
+  const cpu = process.threadCpuUsage();
   await work();
   const { user, system } = process.threadCpuUsage(cpu);
   return { ms: performance.now() - from, cpuMs: (user + system) / 1_000 };
@@ -47,7 +48,8 @@ async function back(): Promise<void> {
   const session = new DebugSession(await Timeline.open(`cluster ${values.nodes} led by n1`));
   const go = (count: number): Promise<string> => session.request({ type: 'go', unit: 'step', count });
   const report = (name: string, times: readonly Time[]): void => {
-    const [ms, cpuMs] = [times.map((time) => time.ms), times.map((time) => time.cpuMs)];
+    const ms = times.map((time) => time.ms);
+    const cpuMs = times.map((time) => time.cpuMs);
     console.log(
       `${name}: median ${median(ms).toFixed(0)} ms, worst ${Math.max(...ms).toFixed(0)}; CPU ${median(cpuMs).toFixed(0)} ms`,
     );
@@ -64,8 +66,11 @@ async function back(): Promise<void> {
 }
 
 async function tracer(): Promise<void> {
-  const [perSecond, count, leader] = [20_000, 1_000_000, asNodeId('n1')];
-  const [index, term] = [asLogIndex(1), asTerm(1)];
+  const perSecond = 20_000;
+  const count = 1_000_000;
+  const leader = asNodeId('n1');
+  const index = asLogIndex(1);
+  const term = asTerm(1);
   const { run } = await Timeline.open(`cluster ${values.nodes}`);
   const status = run.env.driver.status().nodes[0]?.status;
   if (status == null) throw new Error('the virtual node does not run');

@@ -88,7 +88,9 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
   const begun = (await statuses(cluster))[0]?.keys ?? 0;
   const parts: Record<string, number>[] = [];
   const latencies = new Latencies();
-  let [markAt, marked, done] = [performance.now(), begun, begun];
+  let markAt = performance.now();
+  let marked = begun;
+  let done = begun;
   const watch = new Watch(cluster);
   const part = Math.min(100_000, keys / 10);
   const startedAt = performance.now();
@@ -105,7 +107,8 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
       const { p50Ms, p99Ms, maxMs } = latencies.take();
       parts.push({ done, perSecond: Math.round(((done - marked) / (now - markAt)) * 1_000), p50Ms, p99Ms, maxMs });
       say('import', parts.at(-1) ?? {});
-      [markAt, marked] = [now, done];
+      markAt = now;
+      marked = done;
       marks.push(usage(cluster).then((used) => ({ done: count, used })));
     },
     signal,
@@ -238,7 +241,8 @@ async function restart(cluster: Cluster): Promise<{ readonly reopened: Cluster; 
 }
 
 async function run(step: string, cluster: Cluster): Promise<Cluster> {
-  let [told, next]: [Record<string, unknown>, Cluster] = [{}, cluster];
+  let told: Record<string, unknown> = {};
+  let next: Cluster = cluster;
   if (step !== 'restart') await forgetStart(cluster);
   if (step === 'import') told = await importKeys(cluster);
   else if (step === 'snapshot') told = await snapshotUnderLoad(cluster);

@@ -37,7 +37,9 @@ export function medianInterval(numbers: readonly number[]): readonly [low: numbe
   const sorted = numbers.toSorted((a, b) => a - b);
   const count = sorted.length;
   // The probability that exactly `below` numbers are below the median, and that at most so many are.
-  let [below, exactly, atMost] = [0, 0.5 ** count, 0.5 ** count];
+  let below = 0;
+  let exactly = 0.5 ** count;
+  let atMost = 0.5 ** count;
   while (atMost <= 0.025 && below < count / 2) {
     below += 1;
     exactly *= (count - below + 1) / below;
@@ -65,7 +67,8 @@ export function formatFigure(value: number): string {
 
 /** The median, and the range in brackets if the samples differ. */
 export function formatSamples(values: readonly number[], unit = ''): string {
-  const [least, most] = [formatFigure(Math.min(...values)), formatFigure(Math.max(...values))];
+  const least = formatFigure(Math.min(...values));
+  const most = formatFigure(Math.max(...values));
   return `${formatFigure(median(values))} ${unit}`.trimEnd() + (least === most ? '' : ` (${least} to ${most})`);
 }
 

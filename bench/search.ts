@@ -67,7 +67,8 @@ async function search(keys: number): Promise<Trial> {
     await shows('leads');
     await screen.press('4', (text) => text.includes('order by size'));
     await screen.press('/', (text) => text.includes('Esc cancel'));
-    const [startedAt, ranBeforeMs] = [performance.now(), processorMs(screen.pid)];
+    const startedAt = performance.now();
+    const ranBeforeMs = processorMs(screen.pid);
     screen.keys(`${WANTED}\r`);
     const ended = shows(`2 matches in ${formatFigure(keys)} keys`).then(() => performance.now() - startedAt);
     await screen.until((text) => text.includes('KEYS 1 of 2 ') && !text.includes('Esc cancel'));

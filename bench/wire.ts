@@ -117,7 +117,9 @@ async function measure(
   // One after the other, so that none waits for its handshake among hundreds.
   for (const kv of kvs) await kv.put(put.key, VALUE);
   await run(CALLS / 2);
-  const [client, server, startedAt] = [cpuMicros(), await serverMicros(child), performance.now()];
+  const client = cpuMicros();
+  const server = await serverMicros(child);
+  const startedAt = performance.now();
   await run(CALLS);
   const seconds = (performance.now() - startedAt) / 1_000;
   const micros = [(cpuMicros() - client) / CALLS, ((await serverMicros(child)) - server) / CALLS].map((each) => each.toFixed(1));
@@ -158,7 +160,8 @@ function measureFrames(): void {
       data: 'd'.repeat(300),
     }),
   );
-  const [from, to] = [asNodeId('n1'), asNodeId('n2')];
+  const from = asNodeId('n1');
+  const to = asNodeId('n2');
   const message: AppendRequest = {
     type: 'append-request',
     from,

@@ -72,7 +72,8 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const open = (id: string): EtcdClient => new EtcdClient(urls[Number(id.slice(1)) - 1] ?? '');
   const { leader, term } = await status();
   const [returning = ''] = ['n1', 'n2', 'n3'].filter((id) => id !== leader);
-  const [client, reader] = [open(leader), open(returning)];
+  const client = open(leader);
+  const reader = open(returning);
   // A node without any revision would propose one for each read below.
   await client.put('first', 'v');
   await run(`fault isolate ${returning}`);
@@ -87,7 +88,8 @@ async function measure(build: string, flags: readonly string[]): Promise<readonl
   const writes = keepWriting(client);
   await sleep(2_000);
   await run('fault heal 1');
-  const [startedAt, before] = [performance.now(), writes.completed];
+  const startedAt = performance.now();
+  const before = writes.completed;
   while ((await reader.get('last', { consistency: 'stale' }).catch(() => null)) === null) {
     if (performance.now() - startedAt > LIMIT_MS) throw new Error(`${returning} has not caught up`);
     await sleep(20);

@@ -88,7 +88,8 @@ async function measureAlone(
   rounds: number,
   measure: (store: Contender) => Promise<Measured>,
 ): Promise<Pick<Row, 'against' | 'first' | 'nodes' | 'second'>> {
-  const [first, second]: [Measured[], Measured[]] = [[], []];
+  const first: Measured[] = [];
+  const second: Measured[] = [];
   for (let round = 0; round < rounds; round += 1) {
     const newHome = cleanup.home('raftkv-alone-');
     const sides = [
@@ -159,7 +160,8 @@ async function* compare(
 }
 
 async function* compareIdleWatches(stores: readonly Contender[]): AsyncGenerator<Omit<Row, 'nodes'>> {
-  const [load, clients] = ['put beside 10,000 idle watches', '64 / 64'];
+  const load = 'put beside 10,000 idle watches';
+  const clients = '64 / 64';
   const loads = stores.map(putsBesideIdleWatches);
   const [first = [], etcd = [], alone = []] = await run([...loads, ...loads.slice(0, 1).map(({ surround: _, ...rest }) => rest)]);
   yield { load, clients, against: 'etcd', first, second: etcd };

@@ -73,7 +73,8 @@ function ownMember({ id, token, url }: Leader): Member {
   let watched: readonly string[] = [];
   let isPlain = false;
   const watch = (key: string): Promise<void> => {
-    const [started, moved] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const started = Promise.withResolvers<void>();
+    const moved = Promise.withResolvers<void>();
     const onStart = (node: string): void => (node === id ? started : moved).resolve();
     const events = client.watch({ key, fromRevision: 1 }, { firstNode: id, onStart, onTrouble: () => {} });
     events[Symbol.asyncIterator]().next().catch(moved.reject);

@@ -65,7 +65,10 @@ try {
 
 /** Prints a row for each step. Resolves with whether no client failed and no election was needless. */
 async function measure(name: string, store: Contender, processes: readonly ChildProcess[]): Promise<boolean> {
-  let [clients, watches, failed, isSound] = [0, 0, 0, true];
+  let clients = 0;
+  let watches = 0;
+  let failed = 0;
+  let isSound = true;
   let { term } = await store.leader();
   /** Resolves with the seconds that all processes took. */
   const run = async (order: Order): Promise<number> => {
@@ -93,7 +96,8 @@ async function measure(name: string, store: Contender, processes: readonly Child
         ...[seconds, ...costs, elections, failed].map(formatFigure),
       ]),
     );
-    [term, failed] = [now.term, 0];
+    term = now.term;
+    failed = 0;
   };
   let connectSeconds = 0;
   // Waits until the processes have started.

@@ -88,7 +88,8 @@ export class Ours implements Subject {
   }
 
   async loseLeader(how: Exclude<Loss, 'cut'>): Promise<() => Promise<void>> {
-    const [kv, ids] = [this.#kv, (this.#file?.nodes ?? []).map(({ id }) => id)];
+    const kv = this.#kv;
+    const ids = (this.#file?.nodes ?? []).map(({ id }) => id);
     if (kv === null) throw new Error('it was not launched');
     const leader = await leaderOf(kv, ids);
     await lose(how, this.#dir, leader);
@@ -141,7 +142,8 @@ export class Etcds implements Subject {
 
   put(key: string, value: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      let [turn, closed] = [0, false];
+      let turn = 0;
+      let closed = false;
       const end = (settle: () => void): void => {
         closed = true;
         clearInterval(asking);

@@ -37,7 +37,9 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
   records: { type: 'string', default: '200000' },
   keys: { type: 'string', default: '1000000' },
 });
-const [rounds, records, keys] = [Number(values.rounds), Number(values.records), Number(values.keys)];
+const rounds = Number(values.rounds);
+const records = Number(values.records);
+const keys = Number(values.keys);
 const BUILDS = { own: resolve(import.meta.dirname, '../..'), other: resolve(positionals[0] ?? '') };
 const hasOther = positionals.length > 0;
 const RIVALS = hasOther ? (['other', 'etcd'] as const) : (['etcd'] as const);

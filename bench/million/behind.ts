@@ -71,7 +71,8 @@ async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked
   let isBack = false;
   while (!isBack && !signal.aborted) {
     await sleep(1_000);
-    const [times, now] = [load.latencies.take(), await statuses(cluster)];
+    const times = load.latencies.take();
+    const now = await statuses(cluster);
     const leading = now.find(({ id }) => id === leader);
     const applied = now.find(({ id }) => id === behind)?.appliedIndex ?? 0;
     const state = leading?.peers.find(({ id }) => id === behind)?.state ?? 'away';

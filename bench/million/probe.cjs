@@ -41,7 +41,9 @@ function watch(file) {
     const now = read();
     const lateMs = now.at - before.at - EVERY_MS;
     if (lateMs > LATE_MS) {
-      const [run, wait, faults] = [now.run - before.run, now.wait - before.wait, now.faults - before.faults];
+      const run = now.run - before.run;
+      const wait = now.wait - before.wait;
+      const faults = now.faults - before.faults;
       const at = Math.round(performance.timeOrigin + now.at);
       late.push({ from: before.at, to: now.at, line: { at, late: lateMs, run, wait, faults, stolen: stolen() - look.stolen } });
     }

@@ -77,10 +77,12 @@ function usage(): () => string {
   let before = read();
   let since = performance.now();
   return () => {
-    const [now, at] = [read(), performance.now()];
+    const now = read();
+    const at = performance.now();
     const share = (name: string): number => (((now.get(name) ?? 0) - (before.get(name) ?? 0)) / (at - since)) * 1e5;
     const words = [...of.keys()].map((name) => `${name} ${share(name).toFixed(0)} %`).join(', ');
-    [before, since] = [now, at];
+    before = now;
+    since = at;
     return words;
   };
 }

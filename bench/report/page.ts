@@ -1,8 +1,10 @@
 /** The measured parts of bench/results.md. Each stands between two comments that name its section. */
 
 function boundsOf(page: string, name: string): readonly [from: number, to: number] {
-  const [begin, end] = [`<!-- measured: ${name} -->\n`, `<!-- end: ${name} -->`];
-  const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+  const begin = `<!-- measured: ${name} -->\n`;
+  const end = `<!-- end: ${name} -->`;
+  const from = page.indexOf(begin);
+  const to = page.indexOf(end);
   if (from < 0 || to < from) throw new Error(`The page lacks the lines ${begin.trim()} and ${end}.`);
   return [from + begin.length, to];
 }

@@ -53,7 +53,8 @@ function byRevisionThenChange(a: Revisioned, b: Revisioned): number {
 function findDuplicate(numbered: readonly Revisioned[]): ConsistencyViolation | null {
   const changes = numbered.filter(({ isChange }) => isChange);
   const at = changes.findIndex(({ revision }, index) => index > 0 && changes[index - 1]?.revision === revision);
-  const [first, second] = [changes[at - 1], changes[at]];
+  const first = changes[at - 1];
+  const second = changes[at];
   if (first === undefined || second === undefined) return null;
   const text = `${describeOperation(second.operation)}: ${describeOperation(first.operation)} has the same revision, and both changed the store`;
   return violation('revision-twice', text, [second.operation, first.operation]);

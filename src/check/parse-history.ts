@@ -148,7 +148,8 @@ function putOf(fields: Fields): RecordedStep & { readonly op: 'put' } {
 function createTransactionAction(fields: Fields, result: Fields | null): RecordedCall & { readonly op: 'txn' } {
   const steps = (name: string): readonly RecordedStep[] => listOf(fields[name], name).map(stepOf);
   const compare = listOf(fields['compare'], 'compare').map(parseComparison);
-  const [success, failure] = [steps('success'), steps('failure')];
+  const success = steps('success');
+  const failure = steps('failure');
   if (result === null) return { op: 'txn', compare, success, failure, result };
   const succeeded = flag(result['succeeded'], 'result.succeeded');
   const { length } = succeeded ? success : failure;

@@ -149,7 +149,8 @@ export class LeaseRenewer {
     deadline: ClientDeadline,
   ): Promise<KeptLease> {
     const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isBackground: true });
-    let [lease, sentAt] = [granted, grantSentAt];
+    let lease = granted;
+    let sentAt = grantSentAt;
     while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {
       sentAt = this.#clock.now();
       const [remainingMs] = await this.#client.keepLeasesAlive([lease.id], rest());

@@ -420,7 +420,8 @@ const Members = z.object({
 /** A token sent to `from` must not go from TLS to plain text, nor from this machine to another. */
 export function isSafeTokenDestination(url: string, from: string): boolean {
   if (!URL.canParse(url) || !URL.canParse(from)) return false;
-  const [to, origin] = [new URL(url), new URL(from)];
+  const to = new URL(url);
+  const origin = new URL(from);
   if (to.protocol !== origin.protocol && to.protocol !== 'wss:') return false;
   return isLoopback(to.hostname) || !isLoopback(origin.hostname);
 }

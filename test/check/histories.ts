@@ -227,7 +227,8 @@ class Copy {
       const value = random.next() < 0.7 ? (this.#data.get(key) ?? null) : 'v0';
       return random.next() < 0.5 ? [] : [{ key, value, equal: random.next() < 0.8 }];
     });
-    const [success, failure] = [steps(0), steps(1)];
+    const success = steps(0);
+    const failure = steps(1);
     const succeeded = compare.every(({ equal, key, value }) => ((this.#data.get(key) ?? null) === value) === equal);
     const before = new Map(this.#data);
     const taken = succeeded ? success : failure;

@@ -147,10 +147,8 @@ describe('bad histories', () => {
   });
 
   const both = [put('c1', [0, 1], 'a', '1'), put('c1', [2, 3], 'b', '2')];
-  const [a, b] = [
-    { key: 'a', value: '1' },
-    { key: 'b', value: '2' },
-  ];
+  const a = { key: 'a', value: '1' };
+  const b = { key: 'b', value: '2' };
   it.each<readonly [string, string, RecordedOperation]>([
     ['a range that lost a key', 'no-order', range('c2', [4, 5], {}, { kvs: [b], more: false })],
     ['a phantom in a range', 'never-written', range('c2', [4, 5], {}, { kvs: [a, b, { key: 'c', value: '3' }] })],

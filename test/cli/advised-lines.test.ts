@@ -48,7 +48,8 @@ describe.each([
       [['del', '--in-batches'], name, /write (.*)/],
       [['del'], `${name}/1`, /: ((?:raftkv-tui )?del --prefix.*)/],
     ] as const) {
-      const [outside, inside] = [await clusterWith(key), await clusterWith(key)];
+      const outside = await clusterWith(key);
+      const inside = await clusterWith(key);
       const [forBash = ''] = await advised([...typed, ...flags, '--', name], pattern, outside);
       await runInBash(forBash, outside);
       const [forShell = ''] = await advised(

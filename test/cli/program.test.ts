@@ -416,7 +416,8 @@ describe('sh', () => {
 
   it('lists the faults that outlive a script, and how to heal them', async () => {
     const cluster = fakeCluster();
-    let [faults, last] = [[faultOf(1, 'kill', 'kill n5', ['n5'])], 1];
+    let faults = [faultOf(1, 'kill', 'kill n5', ['n5'])];
+    let last = 1;
     cluster.status = () => clusterStatusOf(5, { faults });
     const timed = { ...faultOf(1_000, 'pause', 'pause n4', ['n4']), until: 9 };
     cluster.act = async ({ type }) => {

@@ -55,7 +55,8 @@ it.each([
         if (method === 'kv.put' && refusal !== null) throw refusal;
         const result = await send(method, params, timeoutMs);
         if (method !== 'kv.put' || !losesReply) return result;
-        [losesReply, refusal] = [false, new RpcError(kind)];
+        losesReply = false;
+        refusal = new RpcError(kind);
         throw new RpcError('UNKNOWN_OUTCOME');
       },
     );

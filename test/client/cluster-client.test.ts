@@ -84,7 +84,8 @@ describe('finding the leader', () => {
 
   itInFakeTime('does not spin in a circle of hints', async () => {
     const { nodes, store, dial } = fakeCluster(2);
-    const [n1, n2] = [at(nodes, 0), at(nodes, 1)];
+    const n1 = at(nodes, 0);
+    const n2 = at(nodes, 1);
     n1.role = 'follower';
     n1.script = () => ({ ...NOT_LEADER, data: { leader: 'n2', url: n2.url } });
     n2.script = () => ({ ...NOT_LEADER, data: { leader: 'n1', url: n1.url } });

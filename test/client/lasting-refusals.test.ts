@@ -75,7 +75,8 @@ it('lets other work run before a write gets the refusal of a cancellation', () =
 
 it('renews a lease through refusals until it runs out, and then names the refusal', () =>
   run(async ({ kv, world, refuse }) => {
-    const [short, long] = [await kv.lease({ ttlMs: 3_000 }), await kv.lease({ ttlMs: 6_000 })];
+    const short = await kv.lease({ ttlMs: 3_000 });
+    const long = await kv.lease({ ttlMs: 6_000 });
     refuse(/^lease/);
     await world.sleep(2_900);
     expect(short.signal.aborted).toBe(false);

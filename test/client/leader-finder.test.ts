@@ -104,7 +104,8 @@ describe('a node with 10,000 connections', () => {
   it('is polled and searched far less often by each client', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const [quiet, crowded] = [await countRequests(0), await countRequests(10_000 * LIMITS.pollPerConnectionMs)];
+    const quiet = await countRequests(0);
+    const crowded = await countRequests(10_000 * LIMITS.pollPerConnectionMs);
     expect([quiet['cluster.members'], crowded['cluster.members']]).toEqual([13, 1]);
     expect(quiet['node.role']).toBeGreaterThan(90);
     expect(quiet['node.role']).toBeLessThan(150);

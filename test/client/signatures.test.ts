@@ -128,7 +128,9 @@ it('has a signature for every public method', () => {
 
 it('refuses what locks, leases and elections would drop', async () => {
   const kv = (await startStore()).connect();
-  const [lock, lease, election] = [await kv.lock('l'), await kv.lease({ ttlMs: 60_000 }), kv.election('e')];
+  const lock = await kv.lock('l');
+  const lease = await kv.lease({ ttlMs: 60_000 });
+  const election = kv.election('e');
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lock])).rejects.toThrow('lock.fence');
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lease])).rejects.toThrow('{ lease }');
   await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow('await lock.release(');

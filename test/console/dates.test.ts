@@ -14,7 +14,8 @@ describe.each([
   ['2026-03-02T23:59:00', '23:58:00', 'a note'],
   ['2026-03-03T00:01:00', 'Mar 02 23:58:00', 'a note (2026-03-02)'],
 ])('a past time, seen at %s,', (now, local, text) => {
-  const [time, wall] = [Date.parse('2026-03-02T23:58:00'), Date.parse(now)];
+  const time = Date.parse('2026-03-02T23:58:00');
+  const wall = Date.parse(now);
   const moment = { status: fakeClusterStatus(3), wall: time } as Moment;
 
   it('keeps the columns of the plain event stream, and does not depend on the day in JSON', () => {

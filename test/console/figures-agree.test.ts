@@ -111,13 +111,15 @@ for (let seed = 1; seed <= searchSize(30, 1); seed += 1)
   plays(
     `tells the truth about a fault and a signal from outside, with seed ${seed}`,
     async (play) => {
-      const [{ cluster }, random] = [play, createSeededRandom(seed)];
+      const { cluster } = play;
+      const random = createSeededRandom(seed);
       const pick = <T>(list: readonly T[]): T => list[random.integer(0, list.length)] ?? expect.fail('The list is empty.');
       const pickNode = (): NodeId => pick([cluster.status.leader, pick(cluster.status.nodes).id]) ?? pickNode();
       const { line } = pick(play.menu(pickNode()).filter(({ group }) => group !== 'cluster'));
       await cluster.type(line);
       await play.settle(6_000);
-      const [id, verb] = [pickNode(), pick(['kill', 'pause'] as const)];
+      const id = pickNode();
+      const verb = pick(['kill', 'pause'] as const);
       if (cluster.env.driver.status().nodes.some((node) => node.id === id && node.state !== 'down')) cluster.signal(id, verb);
       await play.settle(6_000);
       play.note(await (seed % 2 === 0 ? checkSpares(cluster) : followAdvice(cluster)));

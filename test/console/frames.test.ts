@@ -64,10 +64,12 @@ it.each([10, 5_000])(
     /** A console that opens now has seen none of the changes. */
     const check = async (): Promise<string> => {
       await cluster.pass(1_000);
-      let [calls, rows] = [0, 0];
+      let calls = 0;
+      let rows = 0;
       const kv = driver.kv.wrap((call) => async (method, params, options) => {
         const result = await call(method, params, options);
-        [calls, rows] = [calls + 1, rows + ((result as { kvs?: unknown[] }).kvs?.length ?? 1)];
+        calls = calls + 1;
+        rows = rows + ((result as { kvs?: unknown[] }).kvs?.length ?? 1);
         return result;
       });
       const late = new ConsoleSession({ size: cluster.session.state.size, now: env.now }, { ...driver, kv });

@@ -104,7 +104,8 @@ it('draws the cards of restarted nodes whose election was over before their firs
   const victory = events.findLast(({ event }) => isVictory(event)) ?? expect.fail();
   const recording = new ClusterRecording();
   for (let frame = 0; watched.timeOf(frame) !== null; frame += 1) {
-    const [status, time] = [watched.statusAt(frame), watched.timeOf(frame) ?? 0];
+    const status = watched.statusAt(frame);
+    const time = watched.timeOf(frame) ?? 0;
     const isUnseen = frame >= 2 && frame <= victory.frame;
     const nodes = status.nodes.map((node) => (isUnseen && node.state === 'up' ? { ...node, status: null, seenAt: null } : node));
     const own = events.filter((each) => each.frame === frame).map(({ event }) => event);

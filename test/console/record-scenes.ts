@@ -54,7 +54,8 @@ class Run {
   /** The console adds its reports on predictions again when the scene is played. */
   #addFrame(isScene: boolean): void {
     const { driver, env, session } = this.cluster;
-    const [status, last] = [driver.status(), this.#frames.at(-1)];
+    const status = driver.status();
+    const last = this.#frames.at(-1);
     const events = session.state.events.items.filter(({ seq, kind }) => !this.#seen.has(seq) && kind !== 'note');
     const isDue = last === undefined || env.now - last.time >= FRAME_MS - 1;
     if (!isScene && !isDue && classifyStatusChange(last.status, status) !== 'state') return;

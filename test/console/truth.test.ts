@@ -43,7 +43,8 @@ async function readLogs(env: VirtualEnvironment): Promise<Logs> {
 /** Hits the leader often, and a new one at once: entries that it has not committed yet are the hard case. */
 function chooseAction(status: ClusterStatus, pick: (count: number) => number, isNewLeader: boolean): ClusterAction | null {
   const ids = status.nodes.map(({ id }) => id);
-  const [leader, other] = [status.leader, ids[pick(ids.length)]];
+  const leader = status.leader;
+  const other = ids[pick(ids.length)];
   if (leader === null || other === undefined) return pick(12) === 0 ? { type: 'heal', fault: null } : null;
   const side = [...new Set([leader, other])];
   const cut: ClusterAction = { type: 'partition', groups: [side, ids.filter((id) => !side.includes(id))], forMs: null };
@@ -59,7 +60,8 @@ function checkTable(status: ClusterStatus, real: Logs): number {
   for (const [, index, term, on] of rows)
     for (const [id, log] of real) {
       const isKnown = Number(index) >= (status.nodes.find((node) => node.id === id)?.status?.tail.first ?? 0);
-      const [isListed, has] = [on?.includes(id), log[Number(index) - 1]?.term === Number(term)];
+      const isListed = on?.includes(id);
+      const has = log[Number(index) - 1]?.term === Number(term);
       if (isListed ? !has : has && isKnown) expect.fail(`${id} at entry ${index} of term ${term}:\n${text}`);
     }
   return rows.length;
@@ -114,7 +116,8 @@ async function runSeed(seed: number, seen: Seen): Promise<void> {
   const run: Run = { seed, seen, doomed, isCommitted };
   let isNewLeader = false;
   for (let step = 0; step < STEPS; step += 1) {
-    const [status, real] = [env.driver.status(), await readLogs(env)];
+    const status = env.driver.status();
+    const real = await readLogs(env);
     // The console has loaded only some entries of some nodes.
     const loaded = new Map([...real].map(([id, rows]) => [id, rows.slice(pick(rows.length + 1)).slice(0, pick(20))]));
     for (const node of status.nodes) {

@@ -42,8 +42,10 @@ it.each(searchCases(ITEMS, ONCE_EACH))(
   'tells the truth about $label on a $role, and about its end',
   async ({ key, role }) => {
     const play = await open();
-    const [{ cluster }, node] = [play, play.find(role)];
-    const [menu, since] = [play.menu(node), cluster.env.now];
+    const { cluster } = play;
+    const node = play.find(role);
+    const menu = play.menu(node);
+    const since = cluster.env.now;
     const item = menu.find((each) => each.key === key) ?? expect.fail(key);
     await play.run(item.line);
     play.note(checkAccount(cluster, item, since));
@@ -111,7 +113,8 @@ it(
 it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
   'tells the truth about the pair of faults of seed %i',
   async (seed) => {
-    const [play, random] = [await open(seed), createSeededRandom(seed)];
+    const play = await open(seed);
+    const random = createSeededRandom(seed);
     const pick = <T>(list: readonly T[]): T => list[random.integer(0, list.length)] ?? expect.fail('The list is empty.');
     const lines: string[] = [];
     for (let i = 0; i < 2; i += 1) {

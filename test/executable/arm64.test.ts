@@ -13,7 +13,8 @@ import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 const home = freshHome();
 
 it.runIf(RUNS_LONG_SEARCHES)('builds the file for arm64, whose node serves under qemu', needs('qemu-aarch64'), async () => {
-  const [file, prod] = [join(home.path, 'raftkv-tui'), join(home.path, 'prod')];
+  const file = join(home.path, 'raftkv-tui');
+  const prod = join(home.path, 'prod');
   await promisify(execFile)(process.execPath, [join(ROOT, 'build/executable.mjs'), file, 'linux-arm64']);
   const [port] = await findFreePorts(1);
   await runCommand(['init', '--node', `n1=127.0.0.1:${port}`, '--out', prod], {});

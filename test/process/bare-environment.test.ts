@@ -71,7 +71,8 @@ it('accepts a token file that is a link and open to its group, but not one that 
   const cluster = await embeddedCluster({ nodes: 1 });
   const url = (await findCluster({ home: cluster.home })).file.nodes[0]?.url ?? '';
   const folder = temporaryFolder();
-  const [token, link] = [join(folder, 'token'), join(folder, 'link')];
+  const token = join(folder, 'token');
+  const link = join(folder, 'link');
   writeFileSync(token, cluster.token);
   chmodSync(token, 0o440);
   symlinkSync(token, link);

@@ -123,7 +123,8 @@ export class Site {
 
   /** Moves the data folder of a node that does not run to a small file system of its own. */
   mountDisk(id: string): void {
-    const [data, copy] = [this.path(id, 'data'), this.path(id, 'data-copy')];
+    const data = this.path(id, 'data');
+    const copy = this.path(id, 'data-copy');
     sh(`mv '${data}' '${copy}'`);
     mkdirSync(data);
     sh(`mount -t tmpfs -o size=192m,mode=700 disk '${data}'`);

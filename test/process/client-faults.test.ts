@@ -10,7 +10,8 @@ import { testCluster } from './in-home.ts';
 
 it('cuts an application off across a restart, while commands with the same token work', { timeout: 120_000 }, async () => {
   const cluster = await embeddedCluster({ etcdApi: { noLogin: true } });
-  const [web, other] = [await cluster.client({ clientName: 'web' }), await cluster.client({ clientName: 'other' })];
+  const web = await cluster.client({ clientName: 'web' });
+  const other = await cluster.client({ clientName: 'other' });
   const patient = { deadlineMs: 60_000 };
   await cluster.run('fault cut client:web all');
   await restartAll(cluster);

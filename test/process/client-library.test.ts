@@ -63,7 +63,8 @@ it('applies unawaited puts to one key in their order, also across a failover', a
 
 it('ends a watch whose cluster is replaced by restore', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
-  const [env, backup] = [{ RAFTKV_HOME: cluster.home }, join(cluster.home, 'keys.backup')];
+  const env = { RAFTKV_HOME: cluster.home };
+  const backup = join(cluster.home, 'keys.backup');
   const kv = await localClient(cluster.home);
   const watch = kv.watch({ key: 'k' })[Symbol.asyncIterator]();
   await kv.put('k', 'v');

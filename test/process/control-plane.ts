@@ -109,7 +109,8 @@ export class ControlPlane {
 
   async #syncPod({ metadata: { name, uid }, spec, status: before }: Pod): Promise<void> {
     const { data } = await this.#call<{ data: Record<string, string> }>('secrets/kv');
-    const [known, secret] = [this.#running.get(name), JSON.stringify(data)];
+    const known = this.#running.get(name);
+    const secret = JSON.stringify(data);
     if (known?.secret !== secret) mountSecret(this.#site, name, spec, data);
     this.#running.set(name, { uid, secret });
     if (known === undefined) {

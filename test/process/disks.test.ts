@@ -58,7 +58,8 @@ it('saves every acknowledged write, with its lease, after all data folders were 
 it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refilled an outdated disk', async () => {
   const cluster = await testCluster({ nodes: 3, operationLog: true });
   const client = await cluster.client();
-  const [data, saved] = [clusterFilePaths.data(cluster.dir, 'n3'), join(cluster.home, 'saved')];
+  const data = clusterFilePaths.data(cluster.dir, 'n3');
+  const saved = join(cluster.home, 'saved');
   const isFilled = async () => ((await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null);
   await untilLifeIsStored(client);
   copyLiveFolder(data, saved);

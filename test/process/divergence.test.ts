@@ -80,7 +80,8 @@ describe('a node that comes back with other data than it had', () => {
     const kept = (await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-'));
     expect(kept).toHaveLength(1);
     expect(out).toContain(join(clusterFilePaths.node(dir, odd), kept[0] ?? ''));
-    const [own, others] = [await client.status(odd), await client.status(leader)];
+    const own = await client.status(odd);
+    const others = await client.status(leader);
     expect([own.divergence, own.checkpoints.at(-1)]).toEqual([undefined, others.checkpoints.at(-1)]);
 
     await cluster.stopNode(ids(3).find((id) => id !== leader && id !== odd) ?? '');

@@ -115,7 +115,9 @@ async function grant(client: EtcdGrpc, first: number): Promise<readonly [number,
 }
 
 async function locks({ connect, run }: Store): Promise<object> {
-  const [one, two, three] = [connect(0), connect(1), connect(2)];
+  const one = connect(0);
+  const two = connect(1);
+  const three = connect(2);
   const name = Buffer.from(`lock${run}`);
   const queue = queueOf(one, name);
   const [a, b, c] = await grant(one, 0xa00 + run);
@@ -148,7 +150,9 @@ async function locks({ connect, run }: Store): Promise<object> {
 }
 
 async function elections({ connect, run }: Store): Promise<object> {
-  const [one, two, three] = [connect(0), connect(1), connect(2)];
+  const one = connect(0);
+  const two = connect(1);
+  const three = connect(2);
   const name = Buffer.from(`election${run}`);
   const [a, b] = await grant(one, 0xe00 + run);
   const vacant = await errorOf(one.call('Leader', { name }));

@@ -83,10 +83,8 @@ it.runIf(RUNS_FULL_SEARCHES)(
   async () => {
     // No election may interrupt the calls, even on a loaded machine.
     const options = { nodes: 3, etcdApi: 'no-login', electionMs: 3_000 } as const;
-    const [real, ours] = [
-      await connect(await testCluster({ ...options, engine: 'etcd' })),
-      await connect(await testCluster(options)),
-    ];
+    const real = await connect(await testCluster({ ...options, engine: 'etcd' }));
+    const ours = await connect(await testCluster(options));
     let comparison: Comparison | undefined;
     for (const fault of ['partition FOLLOWER', 'cut LEADER FOLLOWER', 'isolate LEADER']) {
       const [realSides, ourSides] = await Promise.all([real.inject(fault), ours.inject(fault)]);

@@ -22,7 +22,8 @@ import { searchSize } from '../support/search-size.ts';
 
 type Call = readonly [MethodName, object];
 
-const [OWN, OTHER] = [{ key: bytes('a/1') }, { key: bytes('b/x') }];
+const OWN = { key: bytes('a/1') };
+const OTHER = { key: bytes('b/x') };
 const OWN_KEYS = ['a/', 'a/1', 'a/2', 'a/3', 'a/\xff'].map((key) => Buffer.from(key, 'latin1'));
 const DENIED = 'etcdserver: permission denied';
 const TTL = 86_400;
@@ -131,7 +132,8 @@ const usesOf = (lease: Int64): readonly Call[] => [
 
 describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CALLS }, () => {
   it(`gets etcd's responses to ${CALLS} seeded calls`, async () => {
-    const [ours, real] = [await startNodesWithUser(2), await startEtcdWithUser(1)];
+    const ours = await startNodesWithUser(2);
+    const real = await startEtcdWithUser(1);
     const app = connect(ours.endpoint, PASSWORD);
     const draw = new UserRequests(createSeededRandom(SEED));
     const user = new Comparison(connect(real.endpoint, await logIn(real.endpoint), NestingChecker), [app], draw);
@@ -189,7 +191,8 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
   it('follows changes of its prefix and its password, and its removal', () =>
     compare(1, async (store, app) => {
       const { endpoint } = store;
-      const [left, kept] = [await putWithLease(app, OWN.key), (await app.call('LeaseGrant', { TTL })).ID];
+      const left = await putWithLease(app, OWN.key);
+      const kept = (await app.call('LeaseGrant', { TTL })).ID;
       const calls = [OWN, OTHER].flatMap((keys): Call[] => [
         ['Put', keys],
         ['Range', { ...keys, serializable: true }],
@@ -211,7 +214,8 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     }));
 
   it('is refused where etcd lets it reach beyond its prefix', async () => {
-    const [ours, real] = [await startNodesWithUser(1), await startEtcdWithUser(1)];
+    const ours = await startNodesWithUser(1);
+    const real = await startEtcdWithUser(1);
     expect(await findLeaks(ours)).toMatchObject({ open: [] });
     // Other releases of etcd may have closed some of these leaks.
     if ((await real.root.call('Status', {})).version === '3.4.23') expect(await findLeaks(real)).toMatchObject({ closed: [] });
@@ -220,7 +224,8 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
 
 async function findLeaks({ endpoint, root, removeUser }: StoreWithUser): Promise<Record<'open' | 'closed', readonly string[]>> {
   const app = connect(endpoint, await logIn(endpoint));
-  const [lease, empty] = [await putWithLease(root, OTHER.key), (await root.call('LeaseGrant', { TTL })).ID];
+  const lease = await putWithLease(root, OTHER.key);
+  const empty = (await root.call('LeaseGrant', { TTL })).ID;
   const succeeds = async (...call: Call): Promise<boolean> => !('code' in (await ask(app, call)));
   const leaks: Record<string, boolean> = {
     'list the keys of a lease': (await app.call('LeaseTimeToLive', { ID: lease, keys: true })).keys.length > 0,

@@ -155,7 +155,8 @@ describe('link faults on etcd', needs('etcd'), () => {
     const cluster = await shared();
     const [, follower] = await rolesOf(cluster);
     await cluster.fault(`isolate ${follower}`);
-    const [active, all] = [await activeProxyOf(cluster), await proxiesOf(cluster)];
+    const active = await activeProxyOf(cluster);
+    const all = await proxiesOf(cluster);
     const killed = all.filter((pid) => victim === 'both' || (pid === active) === (victim === 'the proxy'));
     // A standby that is paused cannot take over.
     for (const pid of killed) if (pid !== active) process.kill(pid, 'SIGSTOP');
@@ -190,7 +191,8 @@ describe('link faults on etcd', needs('etcd'), () => {
 
   it('leave a client with the methods of the other engine', async () => {
     const cluster = await shared();
-    const [kv, rival] = [await cluster.client(PATIENT), await cluster.client(PATIENT)];
+    const kv = await cluster.client(PATIENT);
+    const rival = await cluster.client(PATIENT);
     await kv.lock('job', { ttlMs: 600_000 });
     expect(await rival.tryLock('job')).toBeNull();
     const { revision } = await kv.put('seats/7A', 'ann', { lease: await kv.lease({ ttlMs: 600_000 }) });

@@ -67,7 +67,8 @@ describe('faults on processes', () => {
   it('a link that is changed in place is one fault, and undo restores its earlier settings', async () => {
     const { dir } = cluster;
     const driver = await open({ watch: false });
-    const [from, to] = [asNodeId('n1'), asNodeId('n2')];
+    const from = asNodeId('n1');
+    const to = asNodeId('n2');
     const rest = { type: 'link', from, to, bothWays: false, drop: 0, duplicate: 0, forMs: null } as const;
     await driver.act({ ...rest, delayMs: [10, 10] });
     await driver.act({ ...rest, delayMs: [20, 20], instead: true });

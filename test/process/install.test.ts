@@ -58,7 +58,8 @@ describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL'
 
   // build/prepare.mjs explains why the order matters.
   it('installs, and unpacks no dependency before the program is built', { timeout: 600_000 }, async () => {
-    const [scriptShell, unpacked] = [join(home.path, '.script-shell'), join(home.path, '.unpacked')];
+    const scriptShell = join(home.path, '.script-shell');
+    const unpacked = join(home.path, '.unpacked');
     const listAtBuild = `case "$2" in *build/build.mjs*) find '${prefix()}' -name package.json >>'${unpacked}' ;; esac`;
     await writeFile(scriptShell, `#!/bin/sh\n${listAtBuild}\nexec sh "$@"\n`, { mode: 0o755 });
     await shell(gitLine(), { npm_config_script_shell: scriptShell });

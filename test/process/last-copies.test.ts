@@ -184,7 +184,8 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
   expect((await cli(cluster, 'put during 1 --deadline 500ms')).exit).not.toBe(0);
   await finish();
   expect(existsSync(clusterFilePaths.savedMemory(cluster.dir))).toBe(false);
-  const [hearing, deaf] = [await cluster.client(), await cluster.client({ clientName: 'deaf' })];
+  const hearing = await cluster.client();
+  const deaf = await cluster.client({ clientName: 'deaf' });
   await hearing.put('later', 'acknowledged');
   await expect(deaf.put('unheard', '1', { deadlineMs: 500 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
 

@@ -164,7 +164,8 @@ describe('a local cluster that has run before', () => {
   });
 
   it('names a node whose data is damaged or foreign, and serves without it', async () => {
-    const [cluster, other] = [await embeddedCluster(), await embeddedCluster({ nodes: 1 })];
+    const cluster = await embeddedCluster();
+    const other = await embeddedCluster({ nodes: 1 });
     const { home, dir } = cluster;
     await Promise.all([cluster.stop(), other.stop()]);
     await cluster.startNode('n2');

@@ -11,7 +11,9 @@ import { RUNS_FULL_SEARCHES } from '../support/search-size.ts';
 import { ELECTION_MS, type EmbeddedCluster, embeddedCluster } from './embedded-cluster.ts';
 import { ids, leaderOf, until } from './in-home.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 /** Stops the nodes, changes their node.json, and starts them again. */
 async function restart(
@@ -65,7 +67,8 @@ describe('nodes with different member lists', () => {
     const { dir } = cluster;
     const client = await cluster.client();
     await client.put('k', 'v');
-    const [n4, n5] = [asNodeId('n4'), asNodeId('n5')];
+    const n4 = asNodeId('n4');
+    const n5 = asNodeId('n5');
     const misconfigure = (id: NodeId, config: NodeConfig) => (id === n1 || id === n2 ? without(n4, n5)(id, config) : {});
     // A group may elect a leader before it hears of the other one, so one node of each group starts first.
     for (const id of ids(5)) await cluster.stopNode(id);

@@ -12,7 +12,8 @@ import { Machines } from './machines.ts';
 
 const home = freshHome();
 const ADD: ClusterAction = { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
-const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 
 describe('a cluster of this machine', () => {
   it('updates an open console, and its limits on faults, when another program adds a member', async () => {

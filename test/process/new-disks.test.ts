@@ -16,7 +16,9 @@ import { freshHome, ids, leaderOf, until } from './in-home.ts';
 const home = freshHome();
 const PROGRAM = programFile();
 const KEYS = 200;
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 
 async function loseDisk(cluster: EmbeddedCluster, id: NodeId): Promise<void> {
   await cluster.stopNode(id);

@@ -28,7 +28,8 @@ const members = async (): Promise<string[]> =>
 const refusal = (words: string) => ({ exit: 1, err: expect.stringContaining(words) });
 const OK = { exit: 0 };
 
-let [first, second] = ['', ''];
+let first = '';
+let second = '';
 let ports: Awaited<ReturnType<typeof reservePorts>>;
 let node: RunningNode;
 const reload = async (): Promise<void> => node.replaceCredentials(await loadNodeConfig(at('n1/node.json')));
@@ -149,7 +150,8 @@ it('keeps the quota of the folder while the members disagree', async () => {
 });
 
 it('prints no forecast of the quorum when it refuses to remove the only node or an unknown one', async () => {
-  const [last, stranger] = [await prod('member remove n1'), await prod('member remove n7')];
+  const last = await prod('member remove n1');
+  const stranger = await prod('member remove n7');
   expect([last.exit, stranger.exit]).not.toContain(0);
   expect(last.out + last.err + stranger.out + stranger.err).not.toMatch(/tolerates|has no vote/);
 });

@@ -15,7 +15,8 @@ const IS_SHARED = process.env['TEST_BUNDLES'] === '1';
 /** Writes the tarball into `folder`, and resolves with its path. The files of a whole run pack it only once. */
 export async function packInto(folder: string): Promise<string> {
   const name = `raftkv-tui-${readProgramVersion()}.tgz`;
-  const [tarball, shared] = [join(folder, name), join(ROOT, 'dist', name)];
+  const tarball = join(folder, name);
+  const shared = join(ROOT, 'dist', name);
   if (IS_SHARED && existsSync(shared)) {
     await copyFile(shared, tarball);
     return tarball;

@@ -41,7 +41,8 @@ export function mountSecret(
   fs.chmodSync(version, 0o755);
   const secret = spec.volumes.find((volume) => volume.secret !== undefined)?.secret;
   for (const { key, path } of secret?.items ?? []) {
-    const [file, content] = [join(version, path), data[key]];
+    const file = join(version, path);
+    const content = data[key];
     if (content === undefined && secret?.optional === true) continue;
     if (content === undefined) throw new Error(`${pod} cannot mount its Secret, which lacks ${key}.`);
     fs.mkdirSync(dirname(file), { recursive: true });

@@ -49,7 +49,8 @@ describe('a cluster that has lost two of three disks', () => {
     const before = await contentOf(client);
     await until(async () => ((await client.status(asNodeId('n3'))).keys === before.length ? true : null));
     client.close();
-    const [stop, recover] = ['stop --cluster monday', 'recover --cluster monday'];
+    const stop = 'stop --cluster monday';
+    const recover = 'recover --cluster monday';
     await type(stop);
     const dir = join(cluster.home, 'monday');
     for (const id of ['n1', 'n2']) rmSync(join(dir, id), { recursive: true });

@@ -185,7 +185,8 @@ describe('a local cluster', () => {
 describe('a cluster of init', () => {
   async function createSite(size: number) {
     const root = mkdtempSync(join(tmpdir(), 'raftkv-rescue-'));
-    const [operatorDir, copies] = [join(root, 'prod'), join(root, 'disks')];
+    const operatorDir = join(root, 'prod');
+    const copies = join(root, 'disks');
     const env = { RAFTKV_HOME: join(root, 'home'), XDG_CONFIG_HOME: root, XDG_STATE_HOME: root };
     const ports = await findFreePorts(size);
     const members = ids(size).flatMap((id, at) => ['--node', `${id}=127.0.0.1:${ports[at]}`]);

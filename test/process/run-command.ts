@@ -32,7 +32,8 @@ export async function runCommand(
   env: Readonly<Record<string, string>>,
   input = '',
 ): Promise<CommandRun> {
-  const [out, err] = [new TextCollector(), new TextCollector()];
+  const out = new TextCollector();
+  const err = new TextCollector();
   const stdin = Object.assign(new PassThrough(), { isTTY: false, setRawMode: () => {} });
   stdin.end(input);
   const { open } = createProcessIo();

@@ -36,12 +36,10 @@ export interface ShellSetting {
 export async function prepareFolder(home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<ShellSetting> {
   const folder = await mkdtemp(join(tmpdir(), 'raftkv-examples-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  const [bin, modules, cwd, outputFile] = [
-    join(folder, 'bin'),
-    join(folder, 'node_modules'),
-    join(folder, 'work'),
-    join(folder, 'output'),
-  ];
+  const bin = join(folder, 'bin');
+  const modules = join(folder, 'node_modules');
+  const cwd = join(folder, 'work');
+  const outputFile = join(folder, 'output');
   for (const path of [bin, modules, cwd]) await mkdir(path);
   await symlink(program, join(bin, 'raftkv-tui'));
   await symlink(join(await realpath(program), '../..'), join(modules, 'raftkv-tui'));

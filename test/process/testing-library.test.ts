@@ -42,7 +42,8 @@ it('breaks, heals and removes one cluster beside another', async () => {
 // After a short fault, all nodes still name the leader, although it may be about to step down.
 it('is healed only once the leader has heard from its followers again', async () => {
   const cluster = await testCluster({ nodes: 2, heartbeatMs: 500, electionMs: 5_000 });
-  const [kv, leader] = [await cluster.client(), asNodeId(await cluster.leader())];
+  const kv = await cluster.client();
+  const leader = asNodeId(await cluster.leader());
   const silenceMs = async () => (await kv.status(leader)).peers?.[0]?.heardAgoMs ?? expect.fail('The leader has no follower.');
   await cluster.fault(`isolate ${leader}`);
   await until(async () => (await silenceMs()) > 550);

@@ -5,7 +5,8 @@ import { answer, PtyScreen } from '../support/pty-screen.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../support/search-size.ts';
 
 const home = freshHome();
-const [UP, DOWN] = ['\x1b[A', '\x1b[B'];
+const UP = '\x1b[A';
+const DOWN = '\x1b[B';
 
 function open(args: readonly string[], columns: number, rows: number): PtyScreen {
   const screen = new PtyScreen(args, home.path, columns, rows);

@@ -88,7 +88,8 @@ export class EtcdRequests {
   }
 
   put(): Init<etcd.PutRequest> {
-    const [ignore_value, ignore_lease] = [this.is(0.08), this.is(0.08)];
+    const ignore_value = this.is(0.08);
+    const ignore_lease = this.is(0.08);
     return {
       ...{ key: this.is(0.005) ? NONE : this.key(), prev_kv: this.is(0.3), ignore_value, ignore_lease },
       value: ignore_value && this.is(0.9) ? NONE : this.pick(VALUES),

@@ -18,7 +18,8 @@ const listGaps = (commits: readonly number[]): readonly number[] =>
 
 /** A short figure would also fit the gap between two ordinary commits. */
 export function* checkLongestOutage({ commits, session: { state } }: LocalConsole): Generator<string> {
-  const [trueMs, said] = [Math.max(...listGaps(commits)), /resume after ([\d.]+) s/.exec(readView(state, 'events'))?.[1]];
+  const trueMs = Math.max(...listGaps(commits));
+  const said = /resume after ([\d.]+) s/.exec(readView(state, 'events'))?.[1];
   if (!(Math.abs(1_000 * Number(said) - trueMs) <= TOLERANCE_MS)) yield `writes resume after ${trueMs} ms, and not ${said} s`;
 }
 
@@ -95,7 +96,8 @@ export function* checkRunningNodes({ env, session: { state }, starts }: LocalCon
 /** The state must have lasted for some seconds. */
 export function* checkCauses(cluster: LocalConsole): Generator<string> {
   const { env, events, session } = cluster;
-  const [truth, overview] = [env.driver.status(), readView(session.state, 'overview')];
+  const truth = env.driver.status();
+  const overview = readView(session.state, 'overview');
   const hung = truth.faults.flatMap(({ action, nodes }) => (action.type === 'disk' && action.effect.hang ? nodes : []));
   if (
     new Set(hung).size >= majority(truth.nodes.length) &&

@@ -166,7 +166,8 @@ export class LocalConsole {
   }
 
   #reportProcess(old: ObservedNode, next: Pick<ObservedNode, 'state' | 'pid'>): void {
-    const [{ now }, cluster] = [this.env, this.#statuses.status];
+    const { now } = this.env;
+    const cluster = this.#statuses.status;
     if (old.status === null && old.pid === null && !this.starts.has(old.id)) return;
     if (old.pid !== null && next.pid !== old.pid) {
       const kill = cluster.faults.findLast(({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(old.id));
@@ -200,7 +201,8 @@ export class LocalConsole {
     const isStalled = real === 'paused' && !isNoticed && own.every(({ type }) => type !== 'pause');
     const state = isStalled || startMs >= START.spawnedMs ? 'up' : real;
     const statuses = this.#statuses;
-    const [old, process] = [statuses.node(id), { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) }];
+    const old = statuses.node(id);
+    const process = { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) };
     statuses.updateProcess(id, process, false);
     if (old !== null && (old.state !== state || old.pid !== process.pid)) this.#reportProcess(old, process);
     if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
@@ -225,7 +227,9 @@ export class LocalConsole {
   }
 
   #draw(): void {
-    const [{ now }, truth, statuses] = [this.env, this.env.driver.status(), this.#statuses];
+    const { now } = this.env;
+    const truth = this.env.driver.status();
+    const statuses = this.#statuses;
     for (const fault of statuses.status.faults.filter(({ id }) => truth.faults.every((each) => each.id !== id))) {
       const time = dateHeal(fault, truth.endedFaults ?? [], now);
       this.#report(null, 'fault', { severity: 'info', text: `healed: ${fault.label}`, fault: fault.id, time });

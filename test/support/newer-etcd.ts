@@ -45,7 +45,8 @@ const DIFFERENCES: { [M in MethodName]?: (request: RequestOf<M>, response: Respo
 function rewrite<M extends MethodName>(name: M, request: readonly Buffer[]): Transform {
   const { requestDeserialize, responseDeserialize, responseSerialize } = grpcMethod(name);
   const messageOf = (parts: readonly Buffer[]) => Buffer.concat(parts).subarray(PREFIX_BYTES);
-  const [change, parts] = [DIFFERENCES[name], [] as Buffer[]];
+  const change = DIFFERENCES[name];
+  const parts = [] as Buffer[];
   return new Transform({
     transform(part, _, done) {
       parts.push(part);

@@ -47,10 +47,14 @@ export class PlainTerminal {
     if (final === 'm') return;
     if (final === 'A') this.#y = Math.max(0, this.#y - count);
     else if (final === 'B') this.#y = Math.min(last, this.#y + count);
-    else if (final === 'E') [this.#x, this.#y] = [0, Math.min(last, this.#y + count)];
-    else if (final === 'G') this.#x = Math.min(count, this.#row.length) - 1;
-    else if (final === 'H') [this.#x, this.#y] = [Number(parameters.split(';')[1] || 1) - 1, count - 1];
-    else if (final === 'K') this.#erase(this.#y, parameters === '2' ? 0 : this.#x);
+    else if (final === 'E') {
+      this.#x = 0;
+      this.#y = Math.min(last, this.#y + count);
+    } else if (final === 'G') this.#x = Math.min(count, this.#row.length) - 1;
+    else if (final === 'H') {
+      this.#x = Number(parameters.split(';')[1] || 1) - 1;
+      this.#y = count - 1;
+    } else if (final === 'K') this.#erase(this.#y, parameters === '2' ? 0 : this.#x);
     else if (final === 'J') for (let y = this.#y; y <= last; y += 1) this.#erase(y, y === this.#y ? this.#x : 0);
     else if (parameters === '?7') this.#wraps = final === 'h';
     else if (parameters === '?1049' && final === 'h') for (let y = 0; y <= last; y += 1) this.#erase(y, 0);

@@ -104,9 +104,15 @@ export class RawClient {
     while (at + 2 <= this.#received.length) {
       const opcode = (this.#received[at] ?? 0) & 0x0f;
       const short = (this.#received[at + 1] ?? 0) & 0x7f;
-      let [length, head] = [short, 2];
-      if (short === 127) [length, head] = [Number(this.#received.readBigUInt64BE(at + 2)), 10];
-      else if (short === 126) [length, head] = [this.#received.readUInt16BE(at + 2), 4];
+      let length = short;
+      let head = 2;
+      if (short === 127) {
+        length = Number(this.#received.readBigUInt64BE(at + 2));
+        head = 10;
+      } else if (short === 126) {
+        length = this.#received.readUInt16BE(at + 2);
+        head = 4;
+      }
       if (opcode === OPCODE.close) return length >= 2 ? this.#received.readUInt16BE(at + head) : 1005;
       at += head + length;
     }

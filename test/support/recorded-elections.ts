@@ -30,7 +30,8 @@ export function watchElections(changes: Partial<State> = {}, text?: string): Con
   session.store.put({ key: 'color', value: 'red' });
   for (const line of LINES.filter((each) => !each.includes('"trace":'))) {
     const status = recording.read(line);
-    const [wall, events] = [recording.span?.to ?? 0, recording.newestEvents];
+    const wall = recording.span?.to ?? 0;
+    const events = recording.newestEvents;
     // The console writes its notes itself.
     const reported = events.filter(({ kind }) => kind !== 'note');
     session.take({ type: 'data', status, ownsNodes: true, events: reported, dropped: 0, now: wall, wall });

@@ -109,7 +109,9 @@ export class SimulatedConsole {
     const { faults, nodes } = this.env.driver.status();
     this.#statuses.updateFaults(faults);
     for (const { id, state } of nodes) this.#statuses.updateProcess(id, { state, pid: null }, true);
-    const [{ now }, { status }, events] = [this.env, this.#statuses, this.#events.slice(this.#sent)];
+    const { now } = this.env;
+    const { status } = this.#statuses;
+    const events = this.#events.slice(this.#sent);
     this.#sent += events.length;
     this.session.take({ type: 'data', status, ownsNodes: true, checks: fakeChecks(), events, dropped: 0, now, wall: now });
     this.onFrame();

@@ -101,7 +101,8 @@ function* checkLinksOf(cluster: LocalConsole, id: NodeId, page: string): Generat
 
 function* checkNode(cluster: LocalConsole, id: NodeId, problems: string): Generator<string> {
   const { state } = cluster.session;
-  const [page, why] = [readPage(state, { type: 'node', node: id, top: 0 }), readWhy(cluster, id)];
+  const page = readPage(state, { type: 'node', node: id, top: 0 });
+  const why = readWhy(cluster, id);
   yield* checkLinksOf(cluster, id, page);
   const blocked = new RegExp(`The disk of ${id} (hangs or is very slow|is full)`).exec(problems)?.[0];
   if (blocked !== undefined && !page.includes(blocked)) yield "a node's page omits its blocked disk";

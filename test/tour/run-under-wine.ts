@@ -23,7 +23,8 @@ function findProgram(...names: readonly string[]): string | undefined {
 
 const { values } = parseArgs({ options: { check: { type: 'boolean' }, times: { type: 'string', default: '1' } } });
 assert.match(values.times, /^[1-9]\d*$/, '--times needs a positive number.');
-const [wine, server] = [findProgram('wine64', 'wine'), findProgram('wineserver')];
+const wine = findProgram('wine64', 'wine');
+const server = findProgram('wineserver');
 const givenNode = process.env['WINDOWS_NODE'];
 const node = resolve(givenNode ?? join(NODE_CACHE, 'node.exe'));
 const canGetNode = existsSync(node) || (givenNode === undefined && findProgram('micromamba') !== undefined);

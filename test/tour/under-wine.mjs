@@ -11,7 +11,9 @@ const systemError = (code, text) => Object.assign(new Error(`${code}: ${text}`),
 
 /** Runs `check` before the three forms of a function of node:fs. */
 function checkBefore(name, check) {
-  const [withCallback, blocking, promising] = [fs[name], fs[`${name}Sync`], fs.promises[name]];
+  const withCallback = fs[name];
+  const blocking = fs[`${name}Sync`];
+  const promising = fs.promises[name];
   fs[name] = (...args) => {
     try {
       check(...args);

@@ -16,7 +16,8 @@ if (![first, walks, maxFailures].every((value) => Number.isSafeInteger(value) &&
 }
 
 const startedAt = performance.now();
-let [done, failed] = [0, 0];
+let done = 0;
+let failed = 0;
 while (done < walks && failed < maxFailures) {
   const failure = walk(first + done);
   done += 1;

@@ -33,8 +33,10 @@ export function parseKubernetesObjectName(value: string): KubernetesObjectName |
   const unknown = readFields(textToBytes(value.slice(MAGIC.length, MAGIC.length + MAX_UNITS)));
   const type = readFields(unknown.get(1) ?? EMPTY);
   const metadata = readFields(readFields(unknown.get(2) ?? EMPTY).get(1) ?? EMPTY);
-  const [apiVersion, kind] = [textOf(type.get(1)), textOf(type.get(2))];
-  const [name, namespace] = [textOf(metadata.get(1)), textOf(metadata.get(3))];
+  const apiVersion = textOf(type.get(1));
+  const kind = textOf(type.get(2));
+  const name = textOf(metadata.get(1));
+  const namespace = textOf(metadata.get(3));
   return kind === '' || name === '' ? null : { kind, apiVersion, name, namespace: namespace === '' ? null : namespace };
 }
 
@@ -62,7 +64,8 @@ function readFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> {
   };
   while (at < bytes.length) {
     const tag = readVarint();
-    const [field, wire] = [Math.floor(tag / 8), tag % 8];
+    const field = Math.floor(tag / 8);
+    const wire = tag % 8;
     if (wire === 0) readVarint();
     else if (wire === 1) at += 8;
     else if (wire === 5) at += 4;

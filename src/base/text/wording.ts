@@ -26,7 +26,8 @@ export const startOfDay = (wall: number): number => new Date(wall).setHours(0, 0
 
 /** Like `formatClockTime`, with the date unless it is that of `now`: `Nov 03 12:04:31`, or `Nov 03 2025 12:04:31` in another year. */
 export function formatPastTime(wall: number, now: number, withMillis = true): string {
-  const [date, time] = [new Date(wall), formatClockTime(wall, withMillis)];
+  const date = new Date(wall);
+  const time = formatClockTime(wall, withMillis);
   if (startOfDay(wall) === startOfDay(now)) return time;
   return `${date.toDateString().slice(4, date.getFullYear() === new Date(now).getFullYear() ? 10 : undefined)} ${time}`;
 }

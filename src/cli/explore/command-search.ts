@@ -217,7 +217,8 @@ export class CommandSearch {
 
   #describeFailure({ faults, run }: Found<TrialResult>, failed: ProcessOutcome, foundIn: number): Finding {
     const setting = this.#setting;
-    const [replay, repeat] = [formatFaults(faults), formatRepeatCommand(setting, faults)];
+    const replay = formatFaults(faults);
+    const repeat = formatRepeatCommand(setting, faults);
     const table = formatCoverage(this.#search.coverage.places);
     const mayBeHonest = failed.step === 'command' && failed.exitCode !== null && setting.allowExit === null;
     const lines = [

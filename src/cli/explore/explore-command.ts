@@ -20,7 +20,8 @@ type Invocation = CliCommandInvocation<'explore'>;
 
 export async function runExploreCommand({ args, flags, globals, io }: Invocation): Promise<number> {
   assertUnix('The command explore');
-  const [kinds, replay] = [parseKinds(flags), parseReplay(flags)];
+  const kinds = parseKinds(flags);
+  const replay = parseReplay(flags);
   const interrupt = installInterruptHandler();
   const status = new StatusLine(io.err, globals.quiet || globals.json);
   // Keys may have wide characters, and a line that wraps could not be erased.

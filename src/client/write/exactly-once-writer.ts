@@ -60,9 +60,11 @@ export class ExactlyOnceWriter {
       () => caller.isClosed,
       sessionWindow,
     );
-    const [order, window] = [new WriteOrder(), new WriteWindow()];
+    const order = new WriteOrder();
+    const window = new WriteWindow();
     const problems = (): readonly string[] => {
-      const [known, last] = [failures(), this.#sessionProblem?.message];
+      const known = failures();
+      const last = this.#sessionProblem?.message;
       return last === undefined || known.includes(last) ? known : [...known, `Last error: ${last}`];
     };
     const isOverloaded = (): boolean => this.#sessionProblem?.kind === 'OVERLOADED';

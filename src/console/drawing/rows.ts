@@ -128,7 +128,8 @@ export function fitRow(line: Row, width: number, ellipsis: string): Row {
   const cut = truncateRow(line, width, ellipsis);
   const missing = width - rowWidth(cut);
   if (missing <= 0) return cut;
-  const [blanks, target] = [span(' '.repeat(missing)), cut.at(-1)?.target];
+  const blanks = span(' '.repeat(missing));
+  const target = cut.at(-1)?.target;
   return [...cut, target === undefined ? blanks : { ...blanks, target }];
 }
 
@@ -156,7 +157,8 @@ export function sideBySide(
       const cells = fitRow(panel.rows[y] ?? EMPTY_ROW, panel.width, line.ellipsis);
       if (x === 0) return cells;
       // The divider joins the rules of the titles on both sides.
-      const [left, right] = [isRule(before.at(-1), before.at(-1)?.text.at(-1)), isRule(cells[0], cells[0]?.text[0])];
+      const left = isRule(before.at(-1), before.at(-1)?.text.at(-1));
+      const right = isRule(cells[0], cells[0]?.text[0]);
       const { top, cross, toLeft, toRight } = line.junctions;
       let middle = line.vertical;
       if (left && right) middle = y === 0 ? top : cross;

@@ -101,9 +101,12 @@ export function startFeed(
     return isActive() || !isUnderSteadyLoad(store.state) || ageMs >= 1.5 * STEADY_MS;
   };
   const flush = (): void => {
-    const [now, ownsNodes] = [timers.now(), driver.ownsNodes?.() === true];
+    const now = timers.now();
+    const ownsNodes = driver.ownsNodes?.() === true;
     const { events, dropped } = waiting.take();
-    const [status, checks, wall] = [driver.status(), driver.checks?.status() ?? null, timers.wall()];
+    const status = driver.status();
+    const checks = driver.checks?.status() ?? null;
+    const wall = timers.wall();
     const isDrawn = isWorthDrawing(status, now - drawnAt);
     flushedAt = now;
     flushed = status;

@@ -16,7 +16,8 @@ const MAX_HINTS = 8;
 const REPLAY_HINT_MS = 60_000;
 
 export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
-  const [view, overlay] = [viewOf(state), overlayOf(state)];
+  const view = viewOf(state);
+  const overlay = overlayOf(state);
   if (overlay !== undefined && state.overlay !== null) {
     const note = overlay.footer?.(state.overlay) ?? null;
     if (note === null) return renderHints(overlay.hints(state, state.overlay), [], width, glyphs);

@@ -56,11 +56,13 @@ export function renderFrame(state: State, glyphs: Glyphs): Drawing {
 
 /** The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the view. */
 function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
-  const [body, area] = [{ width: state.size.columns, height: bodyRows(state.size) }, innerArea(state.size)];
+  const body = { width: state.size.columns, height: bodyRows(state.size) };
+  const area = innerArea(state.size);
   const border = Number(isFramed(state.size));
   const framed = (rows: readonly Row[], height: number): readonly Row[] =>
     border === 0 ? fitRows(rows, height) : framePanel(rows, body.width, height, glyphs);
-  const [view, overlay] = [viewOf(state), overlayOf(state)];
+  const view = viewOf(state);
+  const overlay = overlayOf(state);
   const own = (state.overlay && overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ?? [];
   if (overlay?.isFull) return framed(own, body.height);
   const panel = own.length === 0 ? [] : framed(own, own.length + border);

@@ -52,7 +52,8 @@ export function overlayKey(state: State, own: OverlayState, key: LineEditorInput
 function onWheel(state: State, direction: 1 | -1): State {
   const scroll = (list: List | undefined, isLong: boolean): State | undefined =>
     list && moveBy(list, direction * (isLong ? WHEEL_ROWS : 1));
-  const [overlay, view] = [overlayOf(state), viewOf(state)];
+  const overlay = overlayOf(state);
+  const view = viewOf(state);
   if (state.overlay !== null)
     return scroll(overlay?.list?.(state, state.overlay), overlay?.kind === 'page' || overlay?.isFull === true) ?? state;
   return intercepted(state, 'wheel', (next) => scroll(view.list?.(next), view.isLong === true) ?? next);

@@ -8,7 +8,8 @@ import { tabOf, tabsOf, type View, viewOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 
 export function renderTabs(state: State, width: number, glyphs: Glyphs): Row {
-  const [views, active] = [tabsOf(state), tabOf(state)];
+  const views = tabsOf(state);
+  const active = tabOf(state);
   // A view that takes keys as text must be left before the keys of other views work.
   const takesText = viewOf(state).onKey !== undefined;
   const styleOf = (action: string): Style => (findOfferedKey(state, action) === null ? 'dim' : 'key');

@@ -76,7 +76,8 @@ function takeBackPress(state: State, { before, after }: Press): State {
   for (const name of SCREEN_FIELDS) if (before[name] !== after[name]) next = { ...next, [name]: before[name] };
   if (state.lesson === after.lesson) next = { ...next, lesson: before.lesson };
   for (const own of after.slots.keys() as Iterable<Slot<Readonly<Record<string, unknown>>>>) {
-    const [old, pressed] = [own.get(before), own.get(after)];
+    const old = own.get(before);
+    const pressed = own.get(after);
     const changed = Object.entries(old).filter(([name, value]) => value !== pressed[name] && name !== 'effects');
     // A move in a paged list may have loaded other rows, so the list returns as a whole.
     if (changed.length > 0) next = own.set(next, isLoadable(old) ? { ...old, loading: null } : Object.fromEntries(changed));

@@ -33,7 +33,8 @@ export function formatEventLine(event: ClusterEvent, plain: boolean, now: number
 /** Times are in UTC, so the day is that of UTC too. It comes last, since scripts may rely on the columns. */
 function eventText(event: ClusterEvent, now: number): string {
   const stamp = new Date(event.time).toISOString();
-  const [day, time] = [stamp.slice(0, 10), stamp.slice(11, 23)];
+  const day = stamp.slice(0, 10);
+  const time = stamp.slice(11, 23);
   const date = new Date(now).toISOString().startsWith(day) ? '' : ` (${day})`;
   return escapeForTerminal(`${time} ${(event.node ?? '--').padEnd(3)} ${event.kind.padEnd(8)} ${event.text}${date}`);
 }

@@ -33,13 +33,15 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
 
   /** Resolves with the time that the next read must wait. */
   const compare = async (): Promise<number> => {
-    const [status, wall] = [driver.status(), Date.now()];
+    const status = driver.status();
+    const wall = Date.now();
     metrics = addMetricsSample(metrics, status, wall);
     const source = findKeySource({ status, metrics, moment: null, now: performance.now(), wall });
     if (source?.stale.length === 0) announced.clear();
     if (source === null || source.stale.length === 0 || isSameSource(source, read) || announced.size >= MAX_ANNOUNCED) return 0;
     const comparison = await compareKeys(driver.kv, { ...source, isPast: false, known: null }, copies);
-    [read, copies] = [isIncomplete(comparison) ? null : source, comparison.copies];
+    read = isIncomplete(comparison) ? null : source;
+    copies = comparison.copies;
     for (const [key, sentence] of describeDifferences(comparison, source.node)) {
       if (timer === null || announced.has(key) || announced.size >= MAX_ANNOUNCED) continue;
       announced.add(key);

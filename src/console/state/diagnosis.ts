@@ -58,7 +58,8 @@ export function listCauses({ causes = [], kind }: Finding, findings: readonly Fi
   return [...Map.groupBy(all, keyOf).values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined || group.length === 1) return group;
-    const [nodes, faults] = [group.flatMap((each) => each.nodes), new Set(group.flatMap((each) => each.faults ?? []))];
+    const nodes = group.flatMap((each) => each.nodes);
+    const faults = new Set(group.flatMap((each) => each.faults ?? []));
     const names = joinWithConjunction(nodes);
     const text =
       first.kind === 'disk-stalled' ? `The disks of ${names} hang or are very slow.` : `${names} are ${first.nodeState}.`;

@@ -39,7 +39,8 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
   for (const [term, own] of terms) {
     const isCandidacy = ({ raft }: ClusterEvent): boolean => raft?.type === 'election' && !raft.preVote;
     const win = own.find(({ raft }) => raft?.type === 'role' && raft.role === 'leader');
-    const [first, last] = [own.find(isCandidacy) ?? win, win ?? own.findLast(isCandidacy)];
+    const first = own.find(isCandidacy) ?? win;
+    const last = win ?? own.findLast(isCandidacy);
     if (term === null || first === undefined || last === undefined) continue;
     // Followers report the loss of their leader in the term before.
     const losses = (terms.get(term - 1) ?? []).filter(

@@ -41,7 +41,8 @@ export const keyDetail = slot<KeyDetail>({
 
 export function loadDetail(state: State, key: string): State {
   if (!canReadKeys(state) || keyDetail.get(state).loading !== null) return state;
-  const [at, known] = [shownRevisions(state), findDetail(state, key)];
+  const at = shownRevisions(state);
+  const known = findDetail(state, key);
   if (known !== null && !isOld(known, state)) return state;
   return load(known === null ? keyDetail.reset(state, { key, at }) : state, keyDetail, {
     name: 'key',

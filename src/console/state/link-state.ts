@@ -46,7 +46,8 @@ export const linksOf = memoize(['status', 'roundTrips'], ({ status, roundTrips }
   const links = new Map<string, LinkSummary>();
   for (const from of status.nodes) {
     for (const to of status.nodes) {
-      const [name, state] = [`${from.id}>${to.id}`, linkStateOf(status, from, to)];
+      const name = `${from.id}>${to.id}`;
+      const state = linkStateOf(status, from, to);
       const reported = from.status?.links.find(({ peer }) => peer === to.id);
       const pingMs = state !== 'unknown' && canExchange(status, from, to) ? roundTrips.get(name) : undefined;
       // The pings of our nodes bypass an injected delay. Those of etcd go through the proxy that applies it.

@@ -52,7 +52,9 @@ const CURRENT = new WeakMap<ClusterStatus, readonly [LogEntries, History, Cluste
 
 /** The entries of a node are left out if its last term has changed since they were read: they may have been replaced. */
 export function logsOf(state: State): ClusterStatusWithLogEntries {
-  const [{ status }, entries, past] = [state, logEntries.get(state), history.get(state)];
+  const { status } = state;
+  const entries = logEntries.get(state);
+  const past = history.get(state);
   const known = CURRENT.get(status);
   if (known?.[0] === entries && known[1] === past) return known[2];
   const loaded = new Map([...entries.loaded].filter(([id]) => entries.lastTerms.get(id) === lastTermOf(status, id)));

@@ -101,7 +101,8 @@ function addElection(last: Phase, phase: Phase, cluster: ClusterStatus, { events
 /** The cause of an outage may be reported after the outage itself. So each of its phases dates it again, until that is exact. */
 function dateOutage(phases: readonly Phase[], evidence: Omit<OutageEvidence, 'before' | 'seenAt'>): readonly Phase[] {
   const index = phases.findLastIndex(({ reason }, i) => reason !== null && phases[i - 1]?.reason === null);
-  const [before, first] = [phases[index - 1], phases[index]];
+  const before = phases[index - 1];
+  const first = phases[index];
   const isOver = phases.slice(index, -1).some(({ reason }) => reason === null);
   if (before === undefined || first === undefined || isOver || first.start?.cause) return phases;
   const { seenAt = first.at, previousAt = Math.min(first.at, evidence.previousAt) } = first.start ?? {};

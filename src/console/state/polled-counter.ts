@@ -19,7 +19,8 @@ export function addCounterChange(changes: readonly CounterChange[], value: numbe
 
 /** Per second. After a pause, the growth is spread over one interval between polls. */
 export function rateOfCounter(changes: readonly CounterChange[], now: number): number {
-  const [first, last] = [changes[0], changes.at(-1)];
+  const first = changes[0];
+  const last = changes.at(-1);
   if (first === undefined || last === undefined || now - last.at > IDLE_MS) return 0;
   const spanMs = last.at - first.at;
   return (Math.max(0, last.value - first.value) * 1_000) / (spanMs > 2 * POLL_MS || spanMs < POLL_MS / 2 ? POLL_MS : spanMs);

@@ -158,7 +158,8 @@ export class RecordingNavigator {
 
   /** No event reports a commit, so the last step is the first status that shows one. The steps before it show no such status. */
   #withCommit(stops: readonly Stop[], steps: readonly ElectionStep[]): readonly Stop[] {
-    const [past, step] = [this.#past, steps.at(-1)];
+    const past = this.#past;
+    const step = steps.at(-1);
     const victory = past.find(steps.find(({ type }) => type === 'victory')?.event ?? null);
     if (victory?.event.raft?.type !== 'role' || step === undefined) return stops;
     const lastFrame = past.findFrame(victory);
@@ -174,8 +175,10 @@ export class RecordingNavigator {
   }
 
   #moment(at: Position): Moment {
-    const [past, { tour }] = [this.#past, at];
-    const [count, events] = [past.countUntil(at), past.events.map(({ event }) => event)];
+    const past = this.#past;
+    const { tour } = at;
+    const count = past.countUntil(at);
+    const events = past.events.map(({ event }) => event);
     const frame = Math.min(past.findFrame(at), tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY);
     return {
       wall: at.time,

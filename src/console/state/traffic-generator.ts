@@ -97,7 +97,8 @@ export class TrafficGenerator {
   #tick(run: Run): void {
     run.tick(this.#report.rate);
     if (run.ticks % TICKS_PER_SAMPLE !== 0) return;
-    const [before, totals] = [this.#report.totals, { ...run.totals }];
+    const before = this.#report.totals;
+    const totals = { ...run.totals };
     const sample: TrafficSample = {
       wall: Date.now(),
       rate: this.#report.rate,

@@ -162,7 +162,8 @@ export class ConsoleInput extends PassThrough {
   }
 
   #forward(piece: string): void {
-    const [sgr, old] = [MOUSE.exec(piece), OLD_MOUSE.exec(piece)];
+    const sgr = MOUSE.exec(piece);
+    const old = OLD_MOUSE.exec(piece);
     if (sgr?.[4] === 'M') this.#takeMouse(sgr.slice(1, 4).map(Number));
     else if (old !== null) this.#takeMouse([...(old[1] ?? '')].map((byte) => byte.charCodeAt(0) - 32));
     else if (sgr !== null) return;

@@ -117,7 +117,8 @@ export function framePanel(rows: readonly Row[], width: number, height: number, 
   const ink = (text = ''): Span => dim(text);
   const inner = fitRows(rows, height - 1).map((row) => fitRow(row, width - 2, glyphs.ellipsis));
   const framed = inner.map((row, y) => {
-    const [first, last] = [row[0], row.at(-1)];
+    const first = row[0];
+    const last = row.at(-1);
     const [leftJoint, rightJoint] = y === 0 ? [topLeft, topRight] : [glyphs.junctions.toRight, glyphs.junctions.toLeft];
     const left = first?.style === 'dim' && first.text === `${line} ` ? leftJoint : side;
     const right = last?.style === 'dim' && last.text.endsWith(line) ? rightJoint : side;

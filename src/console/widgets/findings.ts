@@ -63,7 +63,8 @@ export function renderFindingsPage(state: State, cursor: number, { height, width
     ...finding.evidence.flatMap((line) => wrapRows(INDENT.slice(1), line, 'dim', width, glyphs)),
     [],
   ]);
-  const [above, own] = [blocks.slice(0, Math.max(0, selected)).flat().length, blocks[selected]?.length ?? 0];
+  const above = blocks.slice(0, Math.max(0, selected)).flat().length;
+  const own = blocks[selected]?.length ?? 0;
   const top = clamp(above, 0, above + own - height);
   const rows = problems.length === 0 ? [textRow(' No problems found.', 'good')] : blocks.flat().slice(top);
   return fitRows([panelTitle(`PROBLEMS ${problems.length}`, width, glyphs), ...rows], height);

@@ -49,7 +49,8 @@ const DIVIDER_CELLS = 3;
 
 /** The keys that a panel of `height` rows lists. A lesson shows only its own. */
 export function planKeysPanel(state: State, height: number): KeysPanel {
-  const [recent, source] = [recentKeys.get(state), findKeySource(state)];
+  const recent = recentKeys.get(state);
+  const source = findKeySource(state);
   const copies = recent.copies.filter(({ node }) =>
     source?.stale.some(({ id, revision }) => id === node.id && revision === node.revision),
   );
@@ -205,7 +206,8 @@ function listColumns(state: State, { source, keys, sides }: KeysPanel, width: nu
 
 function drawLabel(state: State, { nodes, isStale }: ValueColumn, width: number, glyphs: Glyphs): Span {
   const names = nodes.map((id) => nodeLabel(state, id, glyphs, width));
-  const [all, short] = [names.join(' '), `${names[0]} +${names.length - 1}`];
+  const all = names.join(' ');
+  const short = `${names[0]} +${names.length - 1}`;
   const texts = [
     ...(isStale ? [`${all} (stale)`, `${all} stale`, `${short} stale`, `${names.length} stale`] : []),
     all,

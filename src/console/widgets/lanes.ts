@@ -30,8 +30,10 @@ export const hasArrow = ({ from, to }: Pick<Arrow, 'from' | 'to'>, { ids }: Lane
 
 export function drawArrow(cells: Span[], arrow: Arrow, lanes: Lanes): void {
   if (!hasArrow(arrow, lanes)) return;
-  const [{ ids, pitch, glyphs }, { style, fate }] = [lanes, arrow];
-  const [from, to] = [ids.indexOf(arrow.from) * pitch, ids.indexOf(arrow.to) * pitch];
+  const { ids, pitch, glyphs } = lanes;
+  const { style, fate } = arrow;
+  const from = ids.indexOf(arrow.from) * pitch;
+  const to = ids.indexOf(arrow.to) * pitch;
   const direction = Math.sign(to - from);
   cells.fill(span(fate === 'in flight' ? glyphs.absent : glyphs.horizontal, style), Math.min(from, to) + 1, Math.max(from, to));
   cells[from] = span(glyphs.linkOk, style);

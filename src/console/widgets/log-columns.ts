@@ -149,7 +149,8 @@ function foldEarlierTerms(columns: readonly LogColumn[], logs: ClusterStatusWith
   const oldest = columns[from];
   let folded = columns;
   for (let to = from + 1; oldest !== undefined && sumOf(folded) > width; to += 1) {
-    const [joined, next] = [columns[to], columns[to + 1]];
+    const joined = columns[to];
+    const next = columns[to + 1];
     if (joined === undefined || next === undefined || !isAgreed(joined) || next.type !== 'stretch') break;
     const earlier: LogColumn = { first: oldest.first, last: joined.last, type: 'earlier', width: WIDTHS.namedStretch };
     folded = columns.toSpliced(from, to - from + 1, earlier);
@@ -176,7 +177,8 @@ const sumOf = (columns: readonly LogColumn[]): number => columns.reduce((sum, { 
 /** The indexes up to `end` at which the cell of some node differs from the one before. */
 function listStarts(logs: ClusterStatusWithLogEntries, end: number): readonly number[] {
   const differs = (node: ObservedNode, index: number): boolean => {
-    const [before, here] = [cellAt(node, index - 1, logs), cellAt(node, index, logs)];
+    const before = cellAt(node, index - 1, logs);
+    const here = cellAt(node, index, logs);
     return before.state !== here.state || before.term !== here.term;
   };
   return listLogBorders(logs).filter(

@@ -114,7 +114,8 @@ function listNodes(state: State, { cursor, details }: LogOptions): readonly Obse
 }
 
 function drawName(state: State, node: ObservedNode, glyphs: Glyphs, { cursor, details }: LogOptions): Row {
-  const [name, isHere] = [nodeLabel(state, node.id, glyphs, 12), node.id === state.nodeCursor];
+  const name = nodeLabel(state, node.id, glyphs, 12);
+  const isHere = node.id === state.nodeCursor;
   if (details !== undefined && isHere) return [span(glyphs.cursor + name, 'key')];
   const { glyph, style } = nodeState(node, state.status);
   const marks = [...cursorAndMark(isHere, state.marked.includes(node.id), glyphs), span(glyphs[glyph], style)];

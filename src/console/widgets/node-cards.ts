@@ -184,7 +184,8 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
   ];
   const note = problem === null ? [] : renderPhrase(problem, width - 5).filter(({ text }) => text !== '');
   const frame = [style, problem?.style].find((each) => each !== 'plain') ?? 'dim';
-  const [title, remark] = [titleOf(scene, node, width - 5), stepMarkOf(scene, node)];
+  const title = titleOf(scene, node, width - 5);
+  const remark = stepMarkOf(scene, node);
   const box = { width, height, title, remark, note, style: remark.length > 0 ? 'key' : frame, isHeavy: word === 'leader' };
   const card = drawBox(
     box,

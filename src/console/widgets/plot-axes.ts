@@ -34,7 +34,8 @@ export function planAxes({ metrics, wall }: State, plot: Plot, cells: number): P
   const cellsPerSecond = Math.ceil(cells / (age < YOUNG_SECONDS ? YOUNG_SECONDS : MAX_SECONDS));
   const samples = metricSeries(metrics, wall, Math.ceil(cells / cellsPerSecond), (sample) => sample);
   const values = samples.map((sample) => (sample && pointOf(plot, sample)?.value) ?? null);
-  const [usual, current] = [findUsualPeak(values), findUsualPeak(values.slice(-CURRENT_SECONDS))];
+  const usual = findUsualPeak(values);
+  const current = findUsualPeak(values.slice(-CURRENT_SECONDS));
   const peak = isHigh(plot, current) && usual > OUTDATED_FACTOR * current ? current : usual;
   return { plot, cells, cellsPerSecond, samples, top: chooseChartMaximum([peak], plot.least) };
 }
@@ -47,7 +48,8 @@ export function drawBars(axes: PlotAxes, values: readonly (number | null)[], row
     const runs: { text: string; readonly style: Style }[] = [];
     for (const [i, value] of values.entries()) {
       const cell = value === null ? ' ' : drawBarCell(value / top, rows - 1 - y, rows, glyphs);
-      const [text, run] = [cell.repeat(i === 0 ? oldestCells : cellsPerSecond), runs.at(-1)];
+      const text = cell.repeat(i === 0 ? oldestCells : cellsPerSecond);
+      const run = runs.at(-1);
       const style = isHigh(plot, value) ? 'warn' : (plot.style ?? 'plot');
       if (run?.style === style) run.text += text;
       else runs.push({ text, style });

@@ -50,7 +50,8 @@ const listPlots = ({ metrics }: State): readonly Plot[] => [
 export function measurePlots(state: State, spare: number): number {
   if (spare < SMALL_PLOT_ROWS) return 0;
   if (spare >= AMPLE_ROWS) return FULL_PLOT_ROWS;
-  const [plots, now] = [listPlots(state), state.wall / 1_000];
+  const plots = listPlots(state);
+  const now = state.wall / 1_000;
   const recent = state.metrics.samples.filter(({ second }) => second < now && second >= now - REMARKABLE.of);
   const high = recent.filter((sample) => plots.some((plot) => isHigh(plot, pointOf(plot, sample)?.value)));
   return high.length >= REMARKABLE.seconds && spare >= FULL_PLOT_ROWS ? FULL_PLOT_ROWS : SMALL_PLOT_ROWS;
@@ -63,7 +64,8 @@ export const partOf = (total: number, count: number, i: number): number =>
 /** Fills an area with framed plots. If not all fit, the timeline above it stands for the first plot. */
 export function drawPlotPanels(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
   if (height === 0) return [];
-  const [columns, rows] = [clamp(Math.floor(width / MIN_PLOT_CELLS), 1, 3), height >= TWO_ROWS_FROM ? 2 : 1];
+  const columns = clamp(Math.floor(width / MIN_PLOT_CELLS), 1, 3);
+  const rows = height >= TWO_ROWS_FROM ? 2 : 1;
   const all = listPlots(state);
   const plots = all.slice(all.length > columns * rows ? 1 : 0);
   const drawPanel = (plot: Plot, wide: number, high: number): readonly Row[] => {

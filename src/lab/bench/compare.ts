@@ -50,7 +50,8 @@ export function computeBenchmarkRatios(now: BenchmarkResult, then: BenchmarkResu
 
 export function formatBenchmarkComparison(now: BenchmarkResult, then: BenchmarkResult, file: string): readonly string[] {
   const rows = ROWS.map(([name, of, digits]) => {
-    const [here, there] = [of(now), of(then)];
+    const here = of(now);
+    const there = of(then);
     const ratio = ratioOf(here, there);
     return [name, here?.toFixed(digits) ?? '-', there?.toFixed(digits) ?? '-', ratio === null ? '-' : `${ratio.toFixed(2)} x`];
   });

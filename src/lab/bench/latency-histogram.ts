@@ -59,7 +59,8 @@ export class LatencyHistogram {
   }
 
   #countUpTo(nanoseconds: number): number {
-    let [low, high] = [0, this.count];
+    let low = 0;
+    let high = this.count;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       if (this.#nanosecondsAt(middle) <= nanoseconds) low = middle;

@@ -149,7 +149,8 @@ function createOperation(options: BenchmarkOptions): BenchmarkOperation {
       return (kv) => (Math.random() < 0.5 ? put(kv) : get(kv));
     case 'txn':
       return (kv) => {
-        const [from, to] = [anyKey(), anyKey()];
+        const from = anyKey();
+        const to = anyKey();
         // The store refuses a transaction that writes the same key twice, so the benchmark merges equal keys.
         const success = [...new Set([from, to])].map((key) => ({ put: key, value }));
         const request = { compare: [{ key: from, exists: true }], success, failure: [{ get: from }] };

@@ -139,7 +139,8 @@ export class DebugRun {
       this.#emit({ kind: 'note', severity: 'info', text: statement.text, node: null, fault: null });
       return;
     }
-    const [at, time] = [this.events.length, this.env.now];
+    const at = this.events.length;
+    const time = this.env.now;
     const text = line
       .replace(/^begin \S+: /, '')
       .replace(/^nominate (.*)/, '$1 tries to win an election')

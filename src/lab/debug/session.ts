@@ -138,7 +138,8 @@ export class DebugSession implements ClusterDebugger {
       throw new UsageError('this command renews a lease by the real clock', { next: 'use lease grant and put --lease' });
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
     const pending = await this.#serialize(async () => {
-      const [name, at] = [requestName(this.timeline), this.timeline.run.step];
+      const name = requestName(this.timeline);
+      const at = this.timeline.run.step;
       const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.#act(`begin ${name}: ${line}`) };
       this.#pending.add(begun);
       return begun;

@@ -13,7 +13,8 @@ export const MIRROR_ADVICE =
 
 export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => void): void {
   const { close, signal } = mirror;
-  let [isClosed, isSignalUsed] = [false, false];
+  let isClosed = false;
+  let isSignalUsed = false;
   const useSignal = (): AbortSignal => {
     isSignalUsed = true;
     return signal;

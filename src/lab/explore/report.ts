@@ -109,7 +109,8 @@ function cellsOf({ atMs, program, call, text, result, site }: Row): readonly (re
   // Sentences do not widen the columns of the calls.
   if (result === null) return [[...start, '', '', '']];
   const wrap = (cell: string): readonly string[] => escapeForTerminal(cell).match(CELL_LINE) ?? [''];
-  const [calls, results] = [wrap(text), wrap(result)];
+  const calls = wrap(text);
+  const results = wrap(result);
   return Array.from({ length: Math.max(calls.length, results.length) }, (_, at) => {
     const middle = [calls[at] ?? '', results[at] ?? ''];
     return at === 0 ? [...start, ...middle, sourceLineOf(site)] : ['', '', ...middle, ''];
@@ -161,7 +162,8 @@ export function describeDifference(first: readonly Row[], second: readonly Row[]
   const found = first.findIndex((row, at) => differs(row, second[at]));
   const at = found < 0 ? first.length : found;
   if (at >= Math.max(first.length, second.length)) return null;
-  const [one, other] = [describe(first[at]), describe(second[at])];
+  const one = describe(first[at]);
+  const other = describe(second[at]);
   const inputOf = (row: Row | undefined): string => (one === other ? `  with ${row?.input?.slice(0, MAX_INPUT_LENGTH)}` : '');
   return [`  one run:   ${one}${inputOf(first[at])}`, `  the other: ${other}${inputOf(second[at])}`];
 }

@@ -97,7 +97,8 @@ export class Search<Run extends SearchedRun> {
     this.#singles = inSearchOrder(singles);
     this.#combinationsLeft = this.#host.combinations;
     const found = (await this.#trySingles()) ?? (this.limit === null ? await this.#combine() : null);
-    [this.#singles, this.#combinationsLeft] = [[], 0];
+    this.#singles = [];
+    this.#combinationsLeft = 0;
     return found;
   }
 

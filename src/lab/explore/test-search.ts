@@ -225,7 +225,8 @@ export class TestSearch {
   }
 
   async #runInSearch(faults: readonly Fault[]): Promise<RunResult> {
-    const [startedAt, virtualMs] = [performance.now(), Math.max(...faults.map(resizedMsOf))];
+    const startedAt = performance.now();
+    const virtualMs = Math.max(...faults.map(resizedMsOf));
     const result = await this.#run(faults);
     for (const { elapsedMs, kind } of result.faultLengths)
       if (HOLD_KINDS.includes(kind)) this.#longestHoldMs = Math.max(this.#longestHoldMs, elapsedMs);

@@ -84,7 +84,9 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
   const requests = REQUESTS.get(name);
   const isStream = ['watch', 'observe', 'entries'].includes(name);
   return function traced(...args: unknown[]): unknown {
-    const [site, text, [first]] = [captureSite(traced), describeCall(name, [...subject, ...args]), args];
+    const site = captureSite(traced);
+    const text = describeCall(name, [...subject, ...args]);
+    const [first] = args;
     if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     if (name === 'mirror') tracer.noteWatch(first === '');
     const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));

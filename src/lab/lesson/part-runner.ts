@@ -104,7 +104,8 @@ export class LessonPartRunner {
 
   /** A node may stop a moment after it has appended an entry, before the console has read it. */
   async #saveEntries(): Promise<void> {
-    const [{ driver }, log] = [this.#env, this.#log];
+    const { driver } = this.#env;
+    const log = this.#log;
     if (log === null) return;
     const read = async (id: NodeId) => (await driver.logRows?.(id, asLogIndex(log.first), MAX_ENTRIES).catch(() => [])) ?? [];
     const running = driver.status().nodes.filter(({ state }) => state === 'up');

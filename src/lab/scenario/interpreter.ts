@@ -151,7 +151,8 @@ export class ScenarioInterpreter {
     if (statement.type === 'step') await virtual.steps(statement.count);
     else if (statement.type === 'timeout') await virtual.timeOut(this.#context.node(statement.node));
     else {
-      const [from, to] = [this.#context.names.fill(statement.from), this.#context.names.fill(statement.to)];
+      const from = this.#context.names.fill(statement.from);
+      const to = this.#context.names.fill(statement.to);
       const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[statement.place - 1];
       if (flight === undefined) return failed('no such message is in flight');
       await virtual.control(statement.verb, flight.id);

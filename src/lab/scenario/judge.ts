@@ -116,7 +116,8 @@ async function valueAt(context: ScenarioContext, node: NodeId, key: string): Pro
 async function wouldVote(context: ScenarioContext, voter: NodeId, candidate: NodeId): Promise<boolean> {
   // The logs were equal before the scenario added its first entry.
   const start = { index: asLogIndex(0), term: asTerm(0) };
-  const [own, other] = [await context.entries(voter), await context.entries(candidate)];
+  const own = await context.entries(voter);
+  const other = await context.entries(candidate);
   return own !== null && other !== null && isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start);
 }
 

@@ -119,7 +119,8 @@ export async function replicate(context: ScenarioContext, virtual: VirtualContro
   const gate: FlightGate = ({ from, to }) => (from === leader && to === node) || (from === node && to === leader);
   const leads = (): boolean => statusOf(context, leader)?.role === 'leader';
   const isCurrent = (): boolean => {
-    const [own, other] = [statusOf(context, leader), statusOf(context, node)];
+    const own = statusOf(context, leader);
+    const other = statusOf(context, node);
     return (
       own?.peers.find(({ id }) => id === node)?.matchIndex === own?.lastIndex &&
       (other?.commitIndex ?? 0) >= (own?.commitIndex ?? 0)
@@ -150,7 +151,8 @@ function describeLogChange(node: NodeId, before: readonly LogRow[], after: reado
     if (writes.length === 0 || writes.length > 3) return count;
     return writes.length === rows.length ? writes.join(', ') : `${count} (with ${writes.join(', ')})`;
   };
-  const [deleted, added] = [without(before, after), without(after, before)];
+  const deleted = without(before, after);
+  const added = without(after, before);
   if (added.length === 0) return null;
   return deleted.length === 0
     ? `${node} appended ${name(added)}.`

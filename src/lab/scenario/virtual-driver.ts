@@ -137,7 +137,8 @@ export class VirtualDriver implements ClusterDriver {
 
   /** What a node that does not run has on its disk: its term, its vote and its log. */
   storedStatus(id: NodeId): MemberStatus | null {
-    const [node, replica] = [this.#cluster.nodes.get(id), this.#replicas.get(id)];
+    const node = this.#cluster.nodes.get(id);
+    const replica = this.#replicas.get(id);
     if (node === undefined || replica === undefined) return null;
     const status = virtualStatus(node, replica);
     const { commitIndex, tail, role } = status;

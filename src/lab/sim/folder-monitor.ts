@@ -87,7 +87,8 @@ export class FolderMonitor {
   }
 
   delivered({ from, to }: SimLink, message: RaftMessage): void {
-    const [suspect, peer] = [this.#suspectAt(from), this.#find(to)];
+    const suspect = this.#suspectAt(from);
+    const peer = this.#find(to);
     if (suspect === undefined || peer === undefined || this.isWitness(peer, suspect.node)) return;
     // A node that repairs its log relies on every answer, and the other monitors see nothing that a stranger does.
     const counts = countsForQuorum(message) || !peer.keepsVote || suspect.folder.isStranger;
@@ -175,7 +176,8 @@ export class FolderMonitor {
   }
 
   #noteReport({ from, to }: SimLink, text: string): void {
-    const [sender, parts] = [this.#find(from), this.#find(to)?.parts];
+    const sender = this.#find(from);
+    const parts = this.#find(to)?.parts;
     const report = decodeDiskReport(text);
     if (report === null || report.state === 'empty' || sender?.folder.kind !== 'own' || parts == null) return;
     this.#reports.set(parts, (this.#reports.get(parts) ?? new Map()).set(from, report));

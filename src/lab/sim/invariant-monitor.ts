@@ -362,7 +362,8 @@ function isSame(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (a instanceof ValueBytes || b instanceof ValueBytes) return String(a) === String(b);
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  const [left, right] = [Object.entries(a), new Map<string, unknown>(Object.entries(b))];
+  const left = Object.entries(a);
+  const right = new Map<string, unknown>(Object.entries(b));
   return left.length === right.size && left.every(([name, value]) => isSame(value, right.get(name)));
 }
 

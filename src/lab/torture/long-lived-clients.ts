@@ -39,7 +39,9 @@ export class LongLivedClients {
   readonly #holders = new Map<string, OwnedName>();
 
   constructor(connect: () => ClusterClient, checkMs: number = CHECK_MS) {
-    const [writer, watcher, rival] = [connect(), connect(), connect()];
+    const writer = connect();
+    const watcher = connect();
+    const rival = connect();
     setMaxListeners(0, this.#stop.signal);
     this.#writer = writer;
     this.#clients = [writer, watcher, rival];

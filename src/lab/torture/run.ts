@@ -133,7 +133,8 @@ export class TortureRun {
       const rateBefore = await this.#waitForRate();
       this.#enter('fault');
       const injected = rateBefore === null ? [] : await this.#faults.inject(planned);
-      const [ackedBefore, since] = [meter.acked, performance.now()];
+      const ackedBefore = meter.acked;
+      const since = performance.now();
       await pause(planned.holdMs, this.#parts.signal);
       const rateDuring = Math.round(((meter.acked - ackedBefore) * 1_000) / Math.max(1, performance.now() - since));
       this.#enter('recovering');

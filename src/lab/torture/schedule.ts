@@ -45,7 +45,8 @@ export function shuffleItems<T>(all: readonly T[], random: RandomSource): T[] {
   const left = [...all];
   for (let last = left.length - 1; last > 0; last -= 1) {
     const other = random.integer(0, last + 1);
-    const [a, b] = [left[last], left[other]];
+    const a = left[last];
+    const b = left[other];
     if (a !== undefined && b !== undefined) [left[last], left[other]] = [b, a];
   }
   return left;

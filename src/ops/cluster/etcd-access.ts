@@ -60,7 +60,8 @@ export async function issueEtcdCertificate(
   name: string,
   isAdmin: boolean,
 ): Promise<CertificateWithKey & { readonly ca: string }> {
-  const [ca, key] = [await read(join(authorityDir, 'ca.crt')), await read(join(authorityDir, 'ca.key'))];
+  const ca = await read(join(authorityDir, 'ca.crt'));
+  const key = await read(join(authorityDir, 'ca.key'));
   if (ca === null || key === null || !belongTogether(ca, key))
     throw new ClusterError(`${authorityDir} needs ca.crt and its ca.key to sign a certificate: put them back.`);
   return { ca, ...(await issueClientCertificate({ certificate: ca, key }, name, isAdmin)) };
@@ -70,8 +71,12 @@ export async function issueEtcdCertificate(
 export async function etcdEnvironment({ endpoints, authorityDir: dir }: EtcdAccess): Promise<Readonly<Record<string, string>>> {
   const plain = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoints.join(',') };
   if (dir === null) return plain;
-  const [caFile, certFile, keyFile] = [join(dir, 'ca.crt'), join(dir, 'etcd-admin.crt'), join(dir, 'etcd-admin.key')];
-  const [ca, certificate, key] = [await read(caFile), await read(certFile), await read(keyFile)];
+  const caFile = join(dir, 'ca.crt');
+  const certFile = join(dir, 'etcd-admin.crt');
+  const keyFile = join(dir, 'etcd-admin.key');
+  const ca = await read(caFile);
+  const certificate = await read(certFile);
+  const key = await read(keyFile);
   if (ca === null || !belongTogether(certificate ?? '', key ?? '') || !isSignedBy(certificate, ca)) {
     const issued = await issueEtcdCertificate(dir, 'admin', true);
     await replacePrivateFile(keyFile, issued.key, { durable: true });

@@ -177,7 +177,8 @@ async function connect(access: ClusterAccess, options: ConnectByUrlsOptions): Pr
   const start = first === undefined ? options.ifSilent : { name: first.cluster, nodes: withOthers(found) };
   if (start === undefined) throw new NoAnswerError(describeFailures(failures, options.caFile));
   const clusterId = agreedCluster(found, options.operatorDir);
-  const [{ nodes }, { operatorDir }] = [start, options];
+  const { nodes } = start;
+  const { operatorDir } = options;
   const deployment = access.deployment ?? recognizePods(first?.members ?? nodes);
   const expectedLife = await findExpectedLife(operatorDir, clusterId, found, nodes.length);
   let driver: NativeDriver | undefined;

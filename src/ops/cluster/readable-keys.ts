@@ -48,7 +48,8 @@ async function readParts(query: Query, prefixes: readonly string[], read: (query
   for (const prefix of others) {
     const limit = page.more ? 0 : (query.limit || LIMITS.rangeRows) - page.kvs.length;
     const next = await read({ ...query, ...at, prefix, limit, countOnly: query.countOnly || limit === 0 });
-    const [kvs, count] = [[...page.kvs, ...next.kvs], page.count + next.count];
+    const kvs = [...page.kvs, ...next.kvs];
+    const count = page.count + next.count;
     const aliases = next.leaseAliases && { leaseAliases: { ...page.leaseAliases, ...next.leaseAliases } };
     page = { ...page, ...aliases, kvs, count, more: !query.countOnly && kvs.length < count };
   }

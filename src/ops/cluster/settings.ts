@@ -83,7 +83,8 @@ export function resolveSettings({ folders, home, record, running }: SettingsSour
   const live = [...running.values()];
   const sourceOf = (name: SettingName): ClusterSettings => {
     if (!isSame(name, home, last.written)) return home;
-    const [ofNodes, ofFolders] = [findAgreed(name, live), findAgreed(name, folders)];
+    const ofNodes = findAgreed(name, live);
+    const ofFolders = findAgreed(name, folders);
     if (ofNodes !== null && !isSame(name, ofNodes, last.running)) return isSame(name, ofNodes, home) ? home : ofNodes;
     return home[name] === undefined && ofFolders !== null && !isSame(name, ofFolders, home) ? ofFolders : home;
   };

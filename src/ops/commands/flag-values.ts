@@ -45,7 +45,8 @@ function findFlag(flags: readonly NamedFlag[], { text }: CommandLineWord): Named
 function isFlagOf(flags: readonly NamedFlag[], word: CommandLineWord, kind: LineKind): boolean {
   if (!looksLikeFlag(word, kind)) return false;
   if (!word.text.startsWith('--')) return word.text.length === 2 && findFlag(flags, word) !== null;
-  const [typed, known] = [longNameOf(word.text), flags.map(({ name }) => name)];
+  const typed = longNameOf(word.text);
+  const known = flags.map(({ name }) => name);
   return known.includes(typed) || (typed.length >= MIN_MISSPELT_LENGTH && suggestSimilarWords(typed, known).length > 0);
 }
 

@@ -15,7 +15,8 @@ import { COMMAND_REGISTRY, findCommand } from './registry.ts';
 export const FULL_WIDTH = /[\u3000-\u3004\u3008-\u301f\u30fb\uff01-\uff65\uffe0-\uffe6“”‘’—…]+/u;
 
 /** Unicode's normalization converts the others. */
-const [LOOK_ALIKES, ASCII] = ['。、“”‘’《》【】—', '.,""\'\'<>[]-'];
+const LOOK_ALIKES = '。、“”‘’《》【】—';
+const ASCII = '.,""\'\'<>[]-';
 const toAscii = (text: string): string =>
   text.replace(new RegExp(FULL_WIDTH, 'gu'), (run) =>
     [...run].map((c) => ASCII[LOOK_ALIKES.indexOf(c)] ?? c.normalize('NFKC')).join(''),
@@ -82,7 +83,8 @@ function findArgumentKinds(words: readonly string[]): ReadonlyMap<string, string
 
 /** A flag, or a quote or bracket that was meant to join several words. */
 function adviseOnSyntax(word: string): string | null {
-  const [opening, closing] = [word.charAt(0), CLOSING[word.charAt(0)]];
+  const opening = word.charAt(0);
+  const closing = CLOSING[word.charAt(0)];
   if (closing !== undefined) return word.includes(closing, 1) ? null : adviseOnCharacters([opening, closing]);
   // What follows an ASCII `=` is the flag's value.
   const [name = ''] = /^[^=＝]*＝?/u.exec(word) ?? [];

@@ -99,7 +99,8 @@ export class EtcdClusterEvents {
   }
 
   #roleEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
-    const [before, after] = [old.status, now.status];
+    const before = old.status;
+    const after = now.status;
     if (now.state === 'down') this.#words.forget(now.id);
     if (after === null || now.state !== 'up' || after.role === 'leader') return [];
     const isSame = before?.role === after.role && before.term === after.term && before.leader === after.leader;
@@ -140,7 +141,8 @@ function presenceEvents(old: ObservedNode, now: ObservedNode): readonly Unnumber
 }
 
 function alarmEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
-  const [had, has] = [old.alarms ?? [], now.alarms ?? []];
+  const had = old.alarms ?? [];
+  const has = now.alarms ?? [];
   const raised = has.filter((alarm) => !had.includes(alarm));
   const ended = had.filter((alarm) => !has.includes(alarm));
   return [

@@ -270,7 +270,8 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
 }
 
 function describeClientFault(action: ClientFaultAction): string {
-  const [clients, nodes] = [action.client ?? 'clients', list(action.nodes)];
+  const clients = action.client ?? 'clients';
+  const nodes = list(action.nodes);
   if (action.type === 'client-link') return describeClientLink(action, clients, nodes);
   const origin = `of ${clients} on ${nodes}`;
   const isSelective = action.method !== undefined || action.nth !== undefined || action.prefix !== undefined;

@@ -63,7 +63,8 @@ function findUncompared({ databases }: ClusterStatus): readonly Finding[] {
 function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
   const having = (alarm: 'no-space' | 'corrupt'): readonly string[] =>
     nodes.filter(({ alarms = [] }) => alarms.includes(alarm)).map(({ id }) => id);
-  const [full, corrupt] = [having('no-space'), having('corrupt')];
+  const full = having('no-space');
+  const corrupt = having('corrupt');
   const base = { kind: 'alarm', severity: 'error', evidence: [] } as const;
   return [
     ...(full.length === 0

@@ -88,7 +88,8 @@ function withQuorum(status: ClusterStatus, after: readonly NodeId[], what: strin
 function countVoters(status: ClusterStatus, voters: readonly NodeId[]): string {
   const now = observeMargin(status);
   const after = { ...now, all: [...now.all, NEW_NODE], running: new Set([...now.running, NEW_NODE]), voters, quorums: [voters] };
-  const [had, has] = [Math.max(0, countTolerated(now)), Math.max(0, countTolerated(after))];
+  const had = Math.max(0, countTolerated(now));
+  const has = Math.max(0, countTolerated(after));
   const count = `${formatCountWithNoun(voters.length, 'voter')}, quorum ${majority(voters.length)}`;
   return `${count}: ${formatTolerated(has)} (${had === has ? 'unchanged' : `currently ${had}`})`;
 }

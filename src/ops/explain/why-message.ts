@@ -193,7 +193,8 @@ function findHighestConfirmed({ id, message }: MessageRow, rows: readonly TraceR
 /** A message with its main fields, the longest form first. All but the last have the paper's names: `RequestVote T3 last 7/T2`. */
 export function summarizeMessage(message: TracedMessage): readonly string[] {
   const { kind, fields } = message;
-  const [term, short] = [`T${fields['term']}`, mainFields(kind, fields)];
+  const term = `T${fields['term']}`;
+  const short = mainFields(kind, fields);
   const name = lookUp(SHORT_NAMES, kind) ?? rpcNameOf(message);
   return [
     `${name} ${term}: ${describeFields(kind, fields) ?? short}`.replace(/: $/, ''),

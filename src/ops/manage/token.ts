@@ -87,7 +87,9 @@ async function list({ io, globals, flags }: Invocation, { dir }: Cluster, name: 
 }
 
 async function add({ io, globals, flags }: Invocation, cluster: Cluster, name: string): Promise<number> {
-  const [rules, role, token] = [rulesOf(flags), flags.role ?? 'client', createAccessToken().trim()];
+  const rules = rulesOf(flags);
+  const role = flags.role ?? 'client';
+  const token = createAccessToken().trim();
   const isLimited = rules.length > 0;
   if (isLimited && role !== 'client') throw new UsageError('only a client token can have rules', { next: 'leave out --role' });
   const { out } = flags;

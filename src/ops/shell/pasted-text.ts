@@ -47,7 +47,8 @@ function hasStrayQuotes(text: string): boolean {
 export function splitCommands(text: string): readonly string[] {
   if (!text.includes('\n')) return text.trim() === '' ? [] : [text];
   const commands: string[] = [];
-  let [start, end] = [0, 0];
+  let start = 0;
+  let end = 0;
   while (end < text.length) {
     const lineEnd = text.indexOf('\n', end);
     end = lineEnd < 0 ? text.length : lineEnd + 1;

@@ -313,7 +313,8 @@ export class ShellSession {
       this.#answer = (key) => {
         const edited = editAtEnd(typed, key);
         if (edited !== null) {
-          const [added, deleted] = [edited.slice(typed.length), typed.slice(edited.length)];
+          const added = edited.slice(typed.length);
+          const deleted = typed.slice(edited.length);
           typed = edited;
           return this.#write('\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added));
         }

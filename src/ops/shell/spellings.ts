@@ -248,7 +248,8 @@ function scanOf([cursor, ...rest]: readonly CommandLineWord[], first: CommandLin
   if (!isCursor(cursor) || rest.length === 0 || rest.length % 2 > 0) return null;
   const words = [replaceWord(first, 'keys')];
   for (let i = 0; i < rest.length; i += 2) {
-    const [name, value] = [rest[i], rest[i + 1]];
+    const name = rest[i];
+    const value = rest[i + 1];
     const option = name?.text.toLowerCase();
     if (name === undefined || value === undefined || (option !== 'match' && option !== 'count')) return null;
     if (option === 'match') words.push(...plainPrefix(value));

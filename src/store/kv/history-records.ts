@@ -220,7 +220,8 @@ export class HistoryRestorer {
 
   /** The file has a value once as written and once as replaced. With two copies, a node might not fit into its memory again. */
   #copyValues(key: string, written: Buffer, replaced: Buffer): PackedChange['values'] {
-    const [value, earlier] = [copyValue(written), this.#lastWritten.get(key)];
+    const value = copyValue(written);
+    const earlier = this.#lastWritten.get(key);
     if (typeof value !== 'string') this.#lastWritten.set(key, value);
     return [value, earlier?.bytes.equals(replaced) === true ? earlier : copyValue(replaced)];
   }

@@ -243,7 +243,8 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
       reader.state(countAt(view, width, at));
       return at + width;
     case SESSION: {
-      const [id, usedAt] = [countAt(view, width, at), countAt(view, width, at + width)];
+      const id = countAt(view, width, at);
+      const usedAt = countAt(view, width, at + width);
       reader.session({ id, usedAt, forgotten: countAt(view, width, at + 2 * width) });
       return at + 3 * width;
     }

@@ -17,7 +17,8 @@ function leastTextFrom(key: string): string | null {
   let valid = 0;
   while (valid < key.length && !isEscapedByteAt(key, valid)) valid += 1;
   if (valid === key.length) return key;
-  const [head, rest] = [key.slice(0, valid), key.slice(valid)];
+  const head = key.slice(0, valid);
+  const rest = key.slice(valid);
   const next = bisect(0, CHARACTERS, (at) => compareKeys(characterAt(at), rest) < 0);
   if (next < CHARACTERS) return head + characterAt(next);
   // No character follows U+10FFFF, so the one before it must grow.

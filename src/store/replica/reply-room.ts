@@ -71,7 +71,8 @@ export class ReplyRoom {
     const session = writes[0]?.request?.session;
     if (session === undefined || kept.holderCount === 0 || kept.units < SPARE_SHARE * kept.maxUnits) return null;
     const before = this.#newestOfSession.get(session)?.acknowledged ?? 0;
-    let [acknowledged, units] = [before, 0];
+    let acknowledged = before;
+    let units = 0;
     for (const { data, request } of writes) {
       acknowledged = Math.max(acknowledged, request?.acknowledged ?? 0);
       const command = mayHaveLargeReply(data) ? decodeKvCommand(data) : null;

@@ -100,7 +100,8 @@ export function chooseNewestHardState(
   copies: readonly (HardStateCopy | null)[],
   file: string,
 ): ChosenHardStateCopy | StorageError {
-  const [a, b] = [copies[0] ?? null, copies[1] ?? null];
+  const a = copies[0] ?? null;
+  const b = copies[1] ?? null;
   const newer = a !== null && (b === null || a.sequence >= b.sequence) ? a : b;
   if (newer === null) {
     const detail = 'both copies of the term and the vote are damaged or missing, so this node could vote twice';

@@ -42,7 +42,8 @@ export function waitForAll<Item, T = void>(
 ): Procedure<readonly T[]> {
   return wait((done) => {
     const values: T[] = [];
-    let [pending, first]: [number, Error | null] = [items.length, null];
+    let pending = items.length;
+    let first: Error | null = null;
     if (pending === 0) done(null, values);
     for (const [at, item] of items.entries()) {
       start(item, (error, value) => {

@@ -10,7 +10,8 @@ import { shareOneNode } from './one-node.ts';
 
 const node = shareOneNode();
 const call = (path: string): string => `curl -sf -o /dev/null --noproxy '*' $ETCDCTL_ENDPOINTS/v3/kv/${path} -d '{"key":"aw=="}'`;
-const [PUT, GET] = [call('put'), call('range')];
+const PUT = call('put');
+const GET = call('range');
 const NO_FLAGS = { setup: null, driver: null, check: null, prefix: null, restart: false, allowExit: null, maxRuns: null };
 
 type Given = Partial<TrialSetting & CommandSearchOptions>;

@@ -177,7 +177,8 @@ describe('a lock among other keys and faults', () => {
 describe('a deadline', () => {
   it.each(['release', 'revoke'])('limits a %s, also beside an earlier one that has more time', (method) =>
     VirtualClients.run(async (kv, world) => {
-      const [lock, lease] = [await kv.lock('job'), await kv.lease({ ttlMs: 10_000 })];
+      const lock = await kv.lock('job');
+      const lease = await kv.lease({ ttlMs: 10_000 });
       const release = method === 'release' ? lock.release.bind(lock) : lease.revoke.bind(lease);
       world.cut();
       const failures = await Promise.all([8_000, 1_000].map((deadlineMs) => world.failureOf(release({ deadlineMs }))));
@@ -244,7 +245,8 @@ describe('an election', () => {
 describe('work under leadership', () => {
   it('stops when the leadership is lost, and runs again with a larger token', async () => {
     const { connect } = await startStore();
-    const [kv, operator] = [connect(), connect()];
+    const kv = connect();
+    const operator = connect();
     const tokens: number[] = [];
     const result = await kv.election('scheduler').lead('a', async ({ key, signal, token }) => {
       if (tokens.push(token) === 2) return 'done';

@@ -37,7 +37,8 @@ it('reports the differences after a compaction', async () => {
 it('ends with a warning when its callback throws, and without one when its client is closed', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const kv = (await startStore()).connect();
-  const [broken, other] = [await kv.mirror('', { onChange: () => expect.fail('a bug') }), await kv.mirror('')];
+  const broken = await kv.mirror('', { onChange: () => expect.fail('a bug') });
+  const other = await kv.mirror('');
   await Promise.all([once(broken.signal, 'abort'), kv.put('a', '')]);
   kv.close();
   await once(other.signal, 'abort');

@@ -38,7 +38,8 @@ it('ends a retry by its deadline when the update must start again', () =>
 it('attaches a new value to the given lease, and otherwise keeps the lease of the key', () =>
   VirtualClients.run(async (kv, world) => {
     const count = (value: string | null): string => String(Number(value) + 1);
-    const [first, second] = [await kv.grantLease(60_000), await kv.grantLease(2_000)];
+    const first = await kv.grantLease(60_000);
+    const second = await kv.grantLease(2_000);
     await kv.update('k', count, { lease: first });
     await kv.update('k', count);
     await kv.update('k', () => undefined, { lease: second });
@@ -51,7 +52,8 @@ it('attaches a new value to the given lease, and otherwise keeps the lease of th
 
 it('sets the lease also when a retry starts the update again', () =>
   VirtualClients.run(async (kv, world) => {
-    const [other, lease] = [world.connect(), await kv.grantLease(60_000)];
+    const other = world.connect();
+    const lease = await kv.grantLease(60_000);
     let heal = () => {};
     const change = async (value: string | null) => {
       if (value !== null) return `after ${value}`;

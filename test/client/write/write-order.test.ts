@@ -38,7 +38,8 @@ describe('under faults', () => {
       const [key = '', other = ''] = [0, 1].map(() => KEYS[random.integer(0, KEYS.length)]);
       const prefix = key.slice(0, 2);
       const inRange = KEYS.filter((each) => each.startsWith(prefix));
-      const [value, mark] = [`#${id}`, { put: `mark/${id}`, value: `#${id}` }];
+      const value = `#${id}`;
+      const mark = { put: `mark/${id}`, value: `#${id}` };
       const options: WriteOptions = random.next() < 0.4 ? { deadlineMs: random.integer(5, 80) } : {};
       const put = { changes: [key], reads: [], call: () => kv.put(key, value, options) };
       const kinds = [

@@ -62,11 +62,14 @@ interface Stroke {
 
 /** A third of the users slip. A repeated key that has lost its function is a slip too. */
 async function improvise(player: ShortcutPlayer, random: RandomSource): Promise<readonly Stroke[]> {
-  const [length, slipShare, strokes] = [random.integer(3, 9), pick(random, [0, 0, 0.25]), [] as Stroke[]];
+  const length = random.integer(3, 9);
+  const slipShare = pick(random, [0, 0, 0.25]);
+  const strokes = [] as Stroke[];
   while (strokes.length < length && !player.hasQuit) {
     const gapMs = random.integer(100, 601);
     await player.pass(gapMs);
-    const [offered, last] = [listOfferedKeys(player.state), strokes.at(-1)?.name];
+    const offered = listOfferedKeys(player.state);
+    const last = strokes.at(-1)?.name;
     const slips = random.next() < slipShare ? listSlips(player.state) : [];
     const repeats = last !== undefined && random.next() < 0.2 && (slipShare > 0 || offered.includes(last));
     const name = repeats ? last : pick(random, slips.length > 0 ? slips : offered);
@@ -93,7 +96,9 @@ interface Comparison {
 
 async function compare(seed: number): Promise<Comparison> {
   const random = createSeededRandom(seed);
-  const [view, answerMs, faults] = [pick(random, VIEWS), pick(random, ANSWER_MS), FAULTS.slice(random.integer(0, 3))];
+  const view = pick(random, VIEWS);
+  const answerMs = pick(random, ANSWER_MS);
+  const faults = FAULTS.slice(random.integer(0, 3));
   const open = (isColonRequired: boolean): Promise<ShortcutPlayer> =>
     ShortcutPlayer.open({ view, isColonRequired, size: { columns: 120, rows: 40 } }, answerMs, faults);
   const oracle = await open(true);
@@ -101,7 +106,8 @@ async function compare(seed: number): Promise<Comparison> {
   await oracle.pass(SETTLE_MS);
 
   const player = await open(false);
-  let [spellsCommand, isAsked] = [false, false];
+  let spellsCommand = false;
+  let isAsked = false;
   for (const { gapMs, name } of strokes) {
     await player.press(gapMs, name);
     spellsCommand ||= [promptOf(player.state), player.state.history.at(-1)].some((line) =>
@@ -113,7 +119,8 @@ async function compare(seed: number): Promise<Comparison> {
   }
   await player.pass(SETTLE_MS);
 
-  const [more, less] = [subtract(player.changes, oracle.changes), subtract(oracle.changes, player.changes)];
+  const more = subtract(player.changes, oracle.changes);
+  const less = subtract(oracle.changes, player.changes);
   const isTakenForText =
     promptOf(player.state) !== promptOf(oracle.state) || player.state.history.length > oracle.state.history.length;
   const pressed = strokes.map(({ gapMs, name }) => `${gapMs} ${name}`).join(', ');
@@ -129,7 +136,8 @@ async function compare(seed: number): Promise<Comparison> {
 it('changes nothing that the keys would not change with a required colon, and rarely does less', async () => {
   const all: Comparison[] = [];
   for (let seed = 1; seed <= SEQUENCES; seed += 1) all.push(await compare(seed));
-  const [clean, slipped] = [all.filter(({ hasSlip }) => !hasSlip), all.filter(({ hasSlip }) => hasSlip)];
+  const clean = all.filter(({ hasSlip }) => !hasSlip);
+  const slipped = all.filter(({ hasSlip }) => hasSlip);
   const listLess = (some: readonly Comparison[]): readonly string[] =>
     some.flatMap(({ doesLess, label }) => (doesLess ? label : []));
   const more = all.flatMap(({ doesMore, label }) => (doesMore ? label : []));

@@ -61,7 +61,8 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
   };
 
   it.each(VIEWS)('reaches the prompt in $title if it is a command, and changes nothing else', async ({ id }) => {
-    const [session, gaps] = [await open(id), createGaps(1)];
+    const session = await open(id);
+    const gaps = createGaps(1);
     const { now, wall, transcript, theme } = session.state;
     const before = session.text;
     for (const line of sample(COMMANDS, id)) {
@@ -75,7 +76,8 @@ describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
   });
 
   it.each(VIEWS)('writes no key in $title, and does no other harm unless it spells shortcuts', async ({ id }) => {
-    const [gaps, harmful] = [createGaps(2), [] as string[]];
+    const gaps = createGaps(2);
+    const harmful = [] as string[];
     expect(ORDINARY_TEXT.length).toBeGreaterThanOrEqual(500);
     for (const line of sample(ORDINARY_TEXT, id)) {
       // In an empty store, `t` starts the traffic without a question.

@@ -88,7 +88,8 @@ it.each([
 });
 
 it.each(['2', 'tab', '?', 'enter'])('drops a success after %s, but keeps an error', async (key) => {
-  const [success, error] = [new ConsoleSession(), new ConsoleSession()];
+  const success = new ConsoleSession();
+  const error = new ConsoleSession();
   expect(await success.press(':put color blue', 'enter', 'down')).toContain('› put color blue');
   expect(await success.press(key)).not.toContain('› put');
   expect(await success.press('escape', '8')).toMatch(/put color blue.*\n.*OK/);

@@ -341,6 +341,7 @@ it('predicts nothing while a link fault affects only one kind of message', () =>
     const before = updatePredictions(NO_PREDICTIONS, at(1, faults.slice(0, -1)), FAKE_NOW - 100);
     return updatePredictions(before, at(1, faults), FAKE_NOW + 100).list.length;
   };
-  const [only, kill] = [set('link n1 n2 --drop 1 --only append'), set('kill n3', { id: 2 })];
+  const only = set('link n1 n2 --drop 1 --only append');
+  const kill = set('kill n3', { id: 2 });
   expect([predicted(kill), predicted(only), predicted(only, kill)]).toEqual([1, 0, 0]);
 });

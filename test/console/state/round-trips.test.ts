@@ -5,7 +5,8 @@ import type { State } from '../../../src/console/state/state.ts';
 import { consoleState, send } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 /** What n1 tells of its way to n2, so many milliseconds after the start. */
 const statusAt = (rttMs: number) =>

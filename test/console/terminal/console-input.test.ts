@@ -78,7 +78,8 @@ describe('keys over a slow line', () => {
   it('hands on text, pastes and letters that are cut in two', async () => {
     expect(await given(10, 'put a ', 'b')).toEqual(['put a ', 'b']);
     expect((await given(10, '\x1b[20', '0~two\nlines\x1b', '[201~')).join('')).toBe('\x1b[200~two\nlines\x1b[201~');
-    const [first, second] = [Buffer.from('é').subarray(0, 1), Buffer.from('é').subarray(1)];
+    const first = Buffer.from('é').subarray(0, 1);
+    const second = Buffer.from('é').subarray(1);
     expect((await given(10, first, second)).join('')).toBe('é');
   });
 

@@ -105,10 +105,8 @@ it('does not draw seconds that the console has missed as idle', () => {
 
 it('dates an outage from the kill, however late the console sees the one or the other', () => {
   const faults = [fakeFault(1, 'kill n1', { since: 5_000 })];
-  const [unexplained, unnoticed] = [
-    { ...killed, faults: [] },
-    { ...healthy, faults },
-  ];
+  const unexplained = { ...killed, faults: [] };
+  const unnoticed = { ...healthy, faults };
   for (const seen of [unexplained, unnoticed, { ...killed, faults }]) {
     const late = addPhase(addPhase(addPhase([], healthy, 0), seen, 7_300), { ...elected, faults }, 7_400);
     expect(listOutages(late)).toMatchObject([{ from: 5_000, to: 7_400 }]);

@@ -26,7 +26,8 @@ describe('the latencies of a load', () => {
   });
 
   it('gives the same result for a value added once with a count or many times', () => {
-    const [one, many] = [new LatencyHistogram(), new LatencyHistogram()];
+    const one = new LatencyHistogram();
+    const many = new LatencyHistogram();
     for (let i = 0; i < 5; i += 1) one.record(3);
     many.record(3, 5);
     expect([many.count, many.mean, many.percentile(0.5)]).toEqual([one.count, one.mean, one.percentile(0.5)]);

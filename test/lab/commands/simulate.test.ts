@@ -41,7 +41,8 @@ describe('simulate', () => {
 
   it('prints one JSON object, with the same hash each time', async () => {
     const argv = ['simulate', '--seed', '7', '--seconds', '2', '--json'];
-    const [first, second] = [JSON.parse((await cli(argv)).out), JSON.parse((await cli(argv)).out)];
+    const first = JSON.parse((await cli(argv)).out);
+    const second = JSON.parse((await cli(argv)).out);
     expect(first).toMatchObject({ verdict: 'kept', seeds: 1, historiesGivenUp: 0, options: { seed: 7, seconds: 2 } });
     expect(Object.keys(first.options)).toEqual(expect.arrayContaining(['ailment', 'meekness', 'patienceMs']));
     expect(second.hash).toBe(first.hash);

@@ -20,7 +20,8 @@ it.each(Object.entries(NODE_PROGRAMS))('gives the same output as in Node: %s', S
     // The program's own timers are due earlier. A program that was wrongly ended does not get past this one.
     output.push(await sleep(5, 'still alive'));
   };
-  const [real, virtual]: [unknown[], unknown[]] = [[], []];
+  const real: unknown[] = [];
+  const virtual: unknown[] = [];
   await record(real);
   await runAsProgram(() => record(virtual));
   expect(virtual).toEqual(real);

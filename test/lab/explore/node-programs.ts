@@ -102,7 +102,8 @@ export const NODE_PROGRAMS: Readonly<Record<string, (print: Print) => unknown>> 
   'web streams': () => Array.fromAsync(new ReadableStream({ pull: failLater }).pipeThrough(new TransformStream())),
   dates: () => [new Date().constructor === Date, isDeepStrictEqual(structuredClone(new Date(5)), new Date(5))],
   clocks: async () => {
-    const [time, uptime] = [process.hrtime(), process.uptime()];
+    const time = process.hrtime();
+    const uptime = process.uptime();
     await sleep(3);
     return [process.hrtime(time).some((part) => part > 0), process.uptime() > uptime];
   },

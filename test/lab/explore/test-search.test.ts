@@ -321,7 +321,8 @@ describe('virtual time', () => {
     const observe = async (): Promise<unknown[]> => {
       const seen: unknown[] = [];
       await explore(async () => {
-        const [wall, monotonic] = [Date.now(), performance.now()];
+        const wall = Date.now();
+        const monotonic = performance.now();
         clearTimeout(setTimeout(() => seen.push('cancelled'), 10));
         await delay(1_000);
         await promisify(setTimeout)(1_000);

@@ -90,7 +90,8 @@ export class OldClient {
   }
 
   async #prepare(): Promise<void> {
-    const [kv, world] = [this.#kv, this.#world];
+    const kv = this.#kv;
+    const world = this.#world;
     const other = await kv.grantLease(FOR_EVER_MS);
     await kv.put(`taken/${other.id.toString(16)}`, '', { lease: other });
     const held = await kv.lock('held', { ttlMs: FOR_EVER_MS });

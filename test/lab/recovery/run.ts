@@ -103,7 +103,9 @@ export class RecoveryRun {
       world.demand(new Set(BACKUP_KEYS.map((key) => has(machine, key))).size === 1, 'no node has half a restore');
       if (connection?.open !== true) connection = await world.connect(program).catch(() => null);
       if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom)) continue;
-      const [key, before, keys] = [`${machine.id}/${count}`, this.#highestRevision, this.#keys];
+      const key = `${machine.id}/${count}`;
+      const before = this.#highestRevision;
+      const keys = this.#keys;
       const reply = await connection.request('kv.put', { key, value: 'v', deadlineMs: 500 }, 1_000).catch(() => null);
       // A write that overlaps the loss of the disks may be lost with them.
       if (reply === null || keys !== this.#keys) continue;
@@ -272,7 +274,8 @@ export class RecoveryRun {
   /** The new cluster refuses an old log, but takes empty volumes and new members, which all have the old id in node.json. */
   async #continue(): Promise<void> {
     const { world } = this;
-    const [members, voters] = [this.#serving, this.#leader?.replica?.log.configuration.voters.length ?? 0];
+    const members = this.#serving;
+    const voters = this.#leader?.replica?.log.configuration.voters.length ?? 0;
     const returning = members.find((machine) => this.#lostVolumes.has(machine));
     const keeper = members.find((machine) => !this.#lostVolumes.has(machine)) ?? returning;
     const others = members.filter((machine) => machine !== keeper && this.#lostVolumes.has(machine));

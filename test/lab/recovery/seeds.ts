@@ -2,7 +2,8 @@
 import { RecoveryRun } from './run.ts';
 
 const [first = 1, last = first] = process.argv.slice(2).map(Number);
-let [begun, failed] = [0, 0];
+let begun = 0;
+let failed = 0;
 for (let seed = first; seed <= last; seed += 1) {
   const run = new RecoveryRun(seed);
   try {

@@ -35,7 +35,8 @@ async function check(world: ServedCluster, write: Write, isApplied: boolean): Pr
   cluster.referee.leases.revokedWithoutSession(lease);
   const { revision: rev } = await kv.put(key.toString(), '');
   await world.sleep(200);
-  const [leader, follower] = [world.find('leader'), world.find('follower')];
+  const leader = world.find('leader');
+  const follower = world.find('follower');
   const before = leader.replica?.coreStatus().lastIndex ?? 0;
   cluster.setLinks([{ from: '*', to: follower.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null }]);
   if (!isApplied) await world.sleep(3_000);

@@ -13,7 +13,10 @@ import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-di
 import { snapshotFileName } from '../../../src/store/storage/snapshots/snapshot-format.ts';
 import { SimReplicas } from '../../support/sim-replicas.ts';
 
-const [n1, n2, term, index] = [asNodeId('n1'), asNodeId('n2'), asTerm(1), asLogIndex(1)];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const term = asTerm(1);
+const index = asLogIndex(1);
 const REPLY: AppendReply = { type: 'append-reply', from: n1, to: n2, term, matched: index, hint: { index, term }, readRound: 0 };
 
 it.each([
@@ -62,7 +65,8 @@ async function startAlone(): Promise<SimReplicas> {
 }
 
 it('a node may not acknowledge a stored entry that its leader lacks', async () => {
-  const [longer, shorter] = [await startAlone(), await startAlone()];
+  const longer = await startAlone();
+  const shorter = await startAlone();
   longer.propose(n1, encodeKvCommand({ type: 'open-session' }));
   await longer.run(100);
   const monitor = new MessageMonitor(() => shorter.member(n1));

@@ -271,7 +271,8 @@ it.each([
   ServedCluster.run(
     async (world) => {
       const { cluster, kv } = world;
-      const [stopped, [node = expect.fail(), ...others]] = [world.nodes.slice(0, silent), world.nodes.slice(silent)];
+      const stopped = world.nodes.slice(0, silent);
+      const [node = expect.fail(), ...others] = world.nodes.slice(silent);
       delayNames(cluster, Object.fromEntries(stopped.map(({ id }) => [id, 'never'])));
       for (const each of stopped) each.crash();
       await world.sleep(33_000);

@@ -88,7 +88,8 @@ it('recovers from the memory of a node whose files were removed', async () => {
 
 it('restores only a whole backup, only into an empty store, and can be repeated', async () => {
   await create(['n1']);
-  const [file, cut] = [writeBackup('saved'), join(root, 'cut')];
+  const file = writeBackup('saved');
+  const cut = join(root, 'cut');
   writeFileSync(cut, readFileSync(file).subarray(0, -1));
   expect((await live('restore', cut, '--yes')).err).toContain('is not a valid backup');
   expect((await status('n1')).halted).toBeUndefined();
@@ -277,7 +278,8 @@ it('warns of a backup that fills the quota', async () => {
   configure('n1', ['n1'], { quotaBytes: 2 ** 20 });
   await start('n1');
   await reaches('n1', { role: 'leader' });
-  const [small, large] = [writeBackup('small'), writeBackup('large', 'larger')];
+  const small = writeBackup('small');
+  const large = writeBackup('large', 'larger');
   const warning = 'The keys need 1.1 MiB, but the quota is 1.0 MiB';
   expect((await live('restore', small)).err).not.toContain('quota');
   expect((await live('restore', large)).err).toContain(warning);

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { describeResolution, resolveSettings, type SettingsRecord } from '../../../src/ops/cluster/settings.ts';
 import type { ClusterSettings } from '../../../src/store/replica/status.ts';
 
-const [slow, slower] = [{ electionMs: 750 }, { electionMs: 1_000 }];
+const slow = { electionMs: 750 };
+const slower = { electionMs: 1_000 };
 const nodes = (...all: readonly ClusterSettings[]) => new Map(all.map((each, at) => [`n${at + 1}`, each]));
 const steady = (settings: ClusterSettings): SettingsRecord => ({ written: settings, running: settings });
 

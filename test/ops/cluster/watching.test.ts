@@ -7,7 +7,9 @@ import { ClusterStatusStore } from '../../../src/ops/cluster/watch/status-store.
 import type { RaftEvent } from '../../../src/store/raft/messages.ts';
 import type { MemberStatus } from '../../../src/store/replica/status.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 function status(role: MemberStatus['role'], inTerm: number): MemberStatus {
   return { role, term: asTerm(inTerm) } as unknown as MemberStatus;

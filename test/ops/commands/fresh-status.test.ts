@@ -30,7 +30,8 @@ function afterPause(first: Partial<MemberStatus>, third: Partial<MemberStatus>):
   return { ...status, term, leader: first.leader === null ? null : status.leader };
 }
 
-const [DEPOSED, KNOWS] = [{ role: 'follower', leader: null } as const, { leader: asNodeId('n2') }];
+const DEPOSED = { role: 'follower', leader: null } as const;
+const KNOWS = { leader: asNodeId('n2') };
 
 it.each([
   ['kill', 'the last leader is known', 'n1,n3,n4', afterPause(DEPOSED, KNOWS)],

@@ -6,7 +6,7 @@ import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../sup
 
 it('is cached until the state of a node or the faults change', () => {
   const status = fakeClusterStatus(3);
-  const [first] = [computeConnectivity(status)];
+  const first = computeConnectivity(status);
   expect(computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);
   expect(maxVotersReachableByLeader(first)).toBe(3);
   const down = withNode(status, 'n2', { state: 'down' });

@@ -28,7 +28,8 @@ describe('the doctor on databases', () => {
   });
 
   it('finds files of which little is in use, unless they are small', () => {
-    const [large, small] = [databaseOfMiB(100, 900, 4_096), databaseOfMiB(1, 9, 4_096)];
+    const large = databaseOfMiB(100, 900, 4_096);
+    const small = databaseOfMiB(1, 9, 4_096);
     expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ kind: 'fragmented' }]);
     expect(examine(withNode(statusesOfDatabases(), 'n3', { database: small }, {}))).toEqual([]);
   });

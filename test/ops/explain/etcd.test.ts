@@ -16,7 +16,9 @@ import { predictMemberChange } from '../../../src/ops/explain/member-consequence
 import { databaseOfMiB, statusesOfDatabases } from '../../support/fake-databases.ts';
 import { fakeFault, fakePeer, withNode } from '../../support/fake-picture.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 it('finds alarms of former members and different data, also in a recording', () => {
   const groups = [

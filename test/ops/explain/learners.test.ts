@@ -9,7 +9,10 @@ import { explainLogEntry } from '../../../src/ops/explain/why-entry.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeLog, withNode } from '../../support/fake-picture.ts';
 
-const [n1, n2, n3, n4] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
+const n4 = asNodeId('n4');
 const configuration = { voters: [n1, n2, n3], outgoing: [], learners: [n4] };
 const status = withNode(withNode(fakeClusterStatus(4), 'n1', {}, { configuration }), 'n4', {}, { role: 'learner' });
 const context = { status, events: [], wall: FAKE_NOW, failure: null };

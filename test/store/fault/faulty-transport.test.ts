@@ -8,7 +8,9 @@ import { createLinkFault } from '../../../src/store/fault/presets.ts';
 import type { RaftMessage } from '../../../src/store/raft/messages.ts';
 import { FakeClock } from './fake-clock.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 /** The term numbers the messages. */
 const message = (number: number, to: NodeId = n2): RaftMessage => ({ type: 'timeout-now', from: n1, to, term: asTerm(number) });

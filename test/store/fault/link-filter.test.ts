@@ -7,7 +7,9 @@ import type { LinkFault } from '../../../src/store/fault/plan.ts';
 import { createLinkFault } from '../../../src/store/fault/presets.ts';
 import { FakeClock } from './fake-clock.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 const UNTOUCHED: MessageDeliveryDecision = { delaysMs: [0] };
 
 function filter(links: readonly LinkFault[], seed = 1): { filter: LinkFilter; clock: FakeClock } {

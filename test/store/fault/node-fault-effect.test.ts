@@ -12,7 +12,8 @@ import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../.
 import { parseFault } from '../../../src/store/fault/parse-fault.ts';
 import { activeFaultRulesSchema } from '../../../src/store/fault/plan-schema.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 /** Every effect that a torture run can draw. */
 const drawn = NODE_FAULT_KINDS.flatMap((kind) => {

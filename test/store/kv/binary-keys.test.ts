@@ -74,7 +74,8 @@ it('accepts one spelling of each key, and counts its bytes', () => {
 });
 
 it('hashes each byte of a key', () => {
-  const [one, other] = [storeWith(['\udcfe']).machine, storeWith(['\udcff']).machine];
+  const one = storeWith(['\udcfe']).machine;
+  const other = storeWith(['\udcff']).machine;
   expect(one.hash()).not.toBe(other.hash());
   using source = createSnapshotChunkSource(one, 1_000);
   const summarizer = new SnapshotSummarizer();

@@ -41,7 +41,8 @@ function drawCommand(draw: EtcdRequests, index: number): KvCommand | null {
 
 function copyOf(machine: KvMachine): KvMachine {
   using source = createSnapshotChunkSource(machine, 100);
-  const [restorer, summary] = [new SnapshotRestorer(), new SnapshotSummarizer()];
+  const restorer = new SnapshotRestorer();
+  const summary = new SnapshotSummarizer();
   for (let chunk = source.next(); chunk !== null; chunk = source.next())
     for (const reader of [restorer, summary]) reader.add(Buffer.from(chunk));
   expect(summary.finish().stateHash).toBe(machine.recomputedHash());
@@ -106,7 +107,8 @@ it('refuses to compare or sort more keys than its limit', () => {
 });
 
 it('fits the largest value with the longest key into a log record', () => {
-  const [key, value] = ['k'.repeat(LIMITS.keyBytes), '\udcff'.repeat(LIMITS.etcdValueBytes)];
+  const key = 'k'.repeat(LIMITS.keyBytes);
+  const value = '\udcff'.repeat(LIMITS.etcdValueBytes);
   const compares = [{ key, target: 'mod-revision', result: 'equal', operand: 2 ** 40 } as const];
   const failure = [{ type: 'range', query: rangeQueryOf({ start: key, end: `${key}\0` }) } as const];
   expect(toProposal(transaction({ compares, success: [{ type: 'put', key, value, lease: null }], failure })).feature).toBe(

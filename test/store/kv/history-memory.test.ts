@@ -4,7 +4,8 @@ import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { HistoryEncoder, HistoryRestorer } from '../../../src/store/kv/history-records.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 
-const [WRITES, VALUE_BYTES] = [400, 10_000];
+const WRITES = 400;
+const VALUE_BYTES = 10_000;
 
 it.each(['written', 'restored'])('a %s history holds and counts each large value once', (how) => {
   const machine = new KvMachine();
@@ -13,7 +14,8 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
     machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: `k${index % 3}`, value, request: null }));
   }
   if (how === 'restored') {
-    const [encoder, restorer] = [new HistoryEncoder(machine, 65_536), new HistoryRestorer()];
+    const encoder = new HistoryEncoder(machine, 65_536);
+    const restorer = new HistoryRestorer();
     for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
     restorer.finish(machine);
   }
@@ -31,7 +33,8 @@ it('a history is shortened to its limits as it is read', () => {
   const machine = new KvMachine();
   for (let index = 1; index <= 30; index += 1)
     machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }));
-  const [encoder, restorer] = [new HistoryEncoder(machine, 512), new HistoryRestorer({ changes: 10, units: 1_000 })];
+  const encoder = new HistoryEncoder(machine, 512);
+  const restorer = new HistoryRestorer({ changes: 10, units: 1_000 });
   for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);
   restorer.finish(machine);
   expect(machine.getAt('k', machine.compactedBelow)?.value).toBe('20');

@@ -58,7 +58,8 @@ describe('a history that is restored', () => {
         machine.limitHistory(limit);
         apply(machine, log, 0, before.length);
         using source = createSnapshotChunkSource(machine, bytes);
-        const [state, history] = [new SnapshotRestorer(), new HistoryRestorer()];
+        const state = new SnapshotRestorer();
+        const history = new HistoryRestorer();
         for (let chunk = source.next(); chunk !== null; chunk = source.next()) state.add(chunk);
         const copy = state.finish(source.counts);
         let applied = before.length;

@@ -58,7 +58,9 @@ class Pair {
 
   apply(command: KvCommand): void {
     this.#index += 1;
-    const [index, time, data] = [asLogIndex(this.#index), asWallClockTime(this.#index * 10), encodeKvCommand(command)];
+    const index = asLogIndex(this.#index);
+    const time = asWallClockTime(this.#index * 10);
+    const data = encodeKvCommand(command);
     this.machine.apply(index, data, time);
     this.model.apply({ index, term: asTerm(1), time, kind: 'command', data });
   }
@@ -190,7 +192,8 @@ describe('the history of the store', () => {
   it('is equal for equal logs and limits, and stays within the limits', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), limits, (todo, limited) => {
-        const [one, other] = [new Pair(limited), new Pair(limited)];
+        const one = new Pair(limited);
+        const other = new Pair(limited);
         for (const each of todo) one.apply(each);
         for (const each of todo) other.apply(each);
         const { compactedBelow, newest, units } = one.machine.history;

@@ -136,7 +136,8 @@ describe('the machine', () => {
       fc.property(
         fc.array(fc.oneof(command, fc.constant<KvCommand>({ type: 'open-session' })), { maxLength: 40 }),
         (commands) => {
-          const [a, b] = [machine(), machine()];
+          const a = machine();
+          const b = machine();
           for (const each of commands) {
             expect(a.run(each)).toEqual(b.run(each));
             expect(a.store.hash()).toBe(b.store.hash());

@@ -57,7 +57,8 @@ describe('exactly-once sessions', () => {
     };
     const { open, once } = table({ sessionReplyUnits: 200 });
     const id = open();
-    const [small, large] = [answer('v'.repeat(10)), answer('v'.repeat(30))];
+    const small = answer('v'.repeat(10));
+    const large = answer('v'.repeat(30));
     expect([once(id, 1, 0, small), once(id, 2, 0, large)]).toEqual([small, large]);
     expect([once(id, 1), once(id, 2)]).toEqual([small, EXPIRED]);
     expect([once(id, 3, 1, large), once(id, 3, 1)]).toEqual([large, large]);
@@ -71,7 +72,8 @@ describe('exactly-once sessions', () => {
 
   it('keep two clients apart', () => {
     const { open, once, applied } = table();
-    const [a, b] = [open(), open()];
+    const a = open();
+    const b = open();
     once(a, 1);
     once(b, 1);
     expect(applied).toEqual([1, 1]);
@@ -115,7 +117,9 @@ describe('exactly-once sessions', () => {
 
   it('evict the least recently used session, not the oldest one', () => {
     const { open, once, sessions } = table();
-    const [a, b, c] = [open(), open(), open()];
+    const a = open();
+    const b = open();
+    const c = open();
     once(a, 1);
     const d = open();
     expect([...sessions.records()].map(({ id }) => id)).toEqual([c, a, d]);

@@ -66,7 +66,8 @@ describe('a snapshot', () => {
       { length: 5_000 },
       (_, i): KvCommand => ({ type: 'put', key: `n${String(i).padStart(5, '0')}`, value: '', request: null }),
     );
-    const [quiet, busy] = [chunksWith([]), chunksWith(newer)];
+    const quiet = chunksWith([]);
+    const busy = chunksWith(newer);
     expect(busy.chunks).toEqual(quiet.chunks);
     expect(busy.turns - quiet.turns).toBe(Math.floor(newer.length / 1_024));
   });

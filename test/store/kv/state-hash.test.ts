@@ -74,7 +74,8 @@ const part = (...pieces: readonly (string | number)[]): StateHasher => {
 
 describe('the sum of parts', () => {
   it('forgets a part that goes, and does not mind the order', () => {
-    const [one, other] = [new StateHashSum(), new StateHashSum()];
+    const one = new StateHashSum();
+    const other = new StateHashSum();
     for (const key of ['a', 'b', 'c']) one.add(part(key));
     one.remove(part('b'));
     for (const key of ['c', 'a']) other.add(part(key));

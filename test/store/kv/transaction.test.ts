@@ -178,7 +178,8 @@ describe('a store with transactions, leases and values of any bytes', () => {
           if (changes.length > 0) made.set(pair.machine.revision, changes);
         }
         const { history } = pair.machine;
-        let [changes, units] = [0, 0];
+        let changes = 0;
+        let units = 0;
         for (let at = history.compactedBelow + 1; at <= history.newest; at += 1) {
           expect(history.changesOf(at)).toEqual(made.get(at));
           expect(history.countOf(at)).toBe(made.get(at)?.length);
@@ -204,7 +205,8 @@ describe('a store with transactions, leases and values of any bytes', () => {
           const { versions } = machine.keyHistory({ key, limit: 0, before: null });
           const known: (KeyValue | null)[] = [];
           for (let at = model.revision; at > machine.history.compactedBelow; at -= 1) {
-            const [now, before] = [model.states[at]?.get(key) ?? null, model.states[at - 1]?.get(key) ?? null];
+            const now = model.states[at]?.get(key) ?? null;
+            const before = model.states[at - 1]?.get(key) ?? null;
             if (now?.modRevision !== before?.modRevision) known.push(now);
           }
           const oldest = model.states[machine.history.compactedBelow]?.get(key);
@@ -342,7 +344,8 @@ describe('the hash of the state', () => {
     observe();
     run({ type: 'revoke-lease', lease: 2, request: null });
     observe();
-    const [one, other] = [store(), store()];
+    const one = store();
+    const other = store();
     for (const each of [one, other]) each.run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     one.transact(put('k', 'v', 1));
     other.transact(put('k', 'v'));

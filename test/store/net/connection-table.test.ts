@@ -42,7 +42,8 @@ describe('the table of connections', () => {
 
   it('gives the place of a closed connection to one that was refused', async () => {
     const { table, accept } = createTable(1, 8);
-    const [first, second] = [accept(), accept()];
+    const first = accept();
+    const second = accept();
     expect([table.admit(first, 'client'), table.admit(second, 'client')?.kind]).toEqual([null, 'OVERLOADED']);
     first.destroy();
     await nextTurn();

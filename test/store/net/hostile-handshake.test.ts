@@ -176,7 +176,8 @@ describe('room', () => {
   });
 
   it('is kept for a follower that forwards, but not for a client that only says so', async () => {
-    const [leader, follower] = [await FakeNode.start({ connections: tableFor(1) }), await FakeNode.start({ id: 'n2' })];
+    const leader = await FakeNode.start({ connections: tableFor(1) });
+    const follower = await FakeNode.start({ id: 'n2' });
     await leader.client();
     follower.service.known = leader.service.known;
     const put = (await follower.client()).request('kv.put', { key: 'k', value: 'v', forward: true });

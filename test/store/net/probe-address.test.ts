@@ -56,7 +56,8 @@ it('recognizes a node', async () => {
 
 it('keeps an answer whichever end gives up on the handshake, but not for another failure', async () => {
   await create(['n1']);
-  const [probes, id] = [new AddressProbes(() => {}), asNodeId('n1')];
+  const probes = new AddressProbes(() => {});
+  const id = asNodeId('n1');
   probes.noteFailure(id, urlOf('n1'), 'no answer within 3000 ms');
   await probes.settle();
   const reset = 'it closed the connection (ECONNRESET)';

@@ -5,7 +5,9 @@ import { createSeededRandom } from '../../../src/base/random.ts';
 import { ElectionTimer } from '../../../src/store/raft/election-timer.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 const LONG_MS = 5_000;
 const STEP_MS = 10;
 

@@ -3,7 +3,9 @@ import { asLogIndex, asNodeId, asTerm, type NodeId } from '../../../src/base/bra
 import type { RaftMessage } from '../../../src/store/raft/messages.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 
 /** Delivers and ticks until `done`; fails after `limitMs`. */
 function runUntil(cluster: CoreCluster, done: () => boolean, limitMs = 5_000): void {

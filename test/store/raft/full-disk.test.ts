@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { CoreCluster } from '../../support/core-cluster.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 it('a follower does not acknowledge entries that arrive in the turn in which it learns that its disk is full', () => {
   const cluster = new CoreCluster({ ids: [n1, n2], quickDisks: false }).startAll();

@@ -4,7 +4,9 @@ import { createSeededRandom } from '../../../src/base/random.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
 import type { MemberHello } from '../../../src/store/raft/messages.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 
 /** Three cores whose hellos reach each other; every other message is dropped. */
 class Greeters {

@@ -6,7 +6,9 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
 import { CoreCluster, ELECTION_MS } from '../../support/core-cluster.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 const SHORT_MS = 100;
 
 class Members {

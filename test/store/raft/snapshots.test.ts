@@ -8,7 +8,10 @@ import type { RaftCoreInput, RaftMessage, RaftReady } from '../../../src/store/r
 import type { RaftCoreLimits } from '../../../src/store/raft/options.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 
-const [N1, N2, N3, N4] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3'), asNodeId('n4')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
+const N4 = asNodeId('n4');
 const THREE: MembershipConfiguration = { voters: [N1, N2, N3], outgoing: [], learners: [] };
 const FOUR: MembershipConfiguration = { voters: [N1, N2, N3, N4], outgoing: [], learners: [] };
 

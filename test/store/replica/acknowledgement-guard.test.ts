@@ -3,7 +3,10 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base
 import type { AppendReply, RaftPersistBatch } from '../../../src/store/raft/messages.ts';
 import { AcknowledgementGuard } from '../../../src/store/replica/acknowledgement-guard.ts';
 
-const [from, to, term, time] = [asNodeId('n2'), asNodeId('n1'), asTerm(1), asWallClockTime(1)];
+const from = asNodeId('n2');
+const to = asNodeId('n1');
+const term = asTerm(1);
+const time = asWallClockTime(1);
 
 function replyFor(index: number): AppendReply {
   const matched = asLogIndex(index);

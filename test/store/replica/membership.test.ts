@@ -4,7 +4,8 @@ import { ReplicaMembership } from '../../../src/store/replica/membership.ts';
 import { membersOf } from '../../support/configurations.ts';
 
 const at = (index: number, term = 2) => ({ index: asLogIndex(index), term: asTerm(term) });
-const [JOINT, FINAL] = [membersOf('a', 'ab'), membersOf('a')];
+const JOINT = membersOf('a', 'ab');
+const FINAL = membersOf('a');
 
 /** A change with the deadline 100, after the turn in which the core has answered it with `result`. */
 function asked(
@@ -45,7 +46,8 @@ describe('the caller of a member change', () => {
   });
 
   it('is refused when another entry is committed at the index of the change', () => {
-    const [replaced, truncated] = [asked(), asked()];
+    const replaced = asked();
+    const truncated = asked();
     replaced.apply(5, 3, FINAL);
     for (const other of [at(4), at(5, 1)]) truncated.changer.truncated(other);
     expect(truncated.answers).toEqual([]);
@@ -66,7 +68,8 @@ describe('the caller of a member change', () => {
     [{ ok: true, at: at(5) }, ['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME']],
     [{ ok: false, reason: 'not-yet' }, ['NO_QUORUM', 'SHUTTING_DOWN']],
   ])('gets a definite error at the deadline or a stop only if nothing was proposed: %j', (result, errors) => {
-    const [late, stopped] = [asked(result), asked(result)];
+    const late = asked(result);
+    const stopped = asked(result);
     late.changer.turn(asMillis(99));
     expect(late.answers).toEqual([]);
     late.changer.turn(asMillis(100));

@@ -150,10 +150,12 @@ describe('beside a client that fills the links and has a long deadline', () => {
 
   it('a client with fewer writes in flight gets the same share', () =>
     onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
-      const [many, few] = [keepWriting(kv, 'many', 100), keepWriting(connect(), 'few', 30)];
+      const many = keepWriting(kv, 'many', 100);
+      const few = keepWriting(connect(), 'few', 30);
       // The first client has a head start, since its session is open.
       await pause(8_000);
-      const [manyBefore, fewBefore] = [many(), few()];
+      const manyBefore = many();
+      const fewBefore = few();
       await pause(22_000);
       expect(few() - fewBefore).toBeGreaterThan(0.85 * (many() - manyBefore));
       expect(few() + many()).toBeGreaterThan(250);

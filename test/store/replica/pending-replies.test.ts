@@ -52,7 +52,8 @@ describe('replies owed to proposals', () => {
 
   it('calls it unknown when a snapshot covers the entry', () => {
     const waiting = new PendingReplies();
-    const [covered, later] = [proposal(waiting, 5, 2), proposal(waiting, 6, 2)];
+    const covered = proposal(waiting, 5, 2);
+    const later = proposal(waiting, 6, 2);
     waiting.skippedTo(asLogIndex(5));
     expect([covered, later]).toEqual([[{ ok: false, error: 'UNKNOWN_OUTCOME' }], []]);
   });

@@ -13,7 +13,10 @@ const LARGEST = LIMITS.recordBytes - put('').data.length;
 
 /** Checks that the entry reaches a peer unchanged, and returns its frame. */
 function replicate({ data }: Proposal): string {
-  const [from, to, term, index] = [asNodeId('n1'), asNodeId('n2'), asTerm(1), asLogIndex(2 ** 52)];
+  const from = asNodeId('n1');
+  const to = asNodeId('n2');
+  const term = asTerm(1);
+  const index = asLogIndex(2 ** 52);
   const entries = [{ index: asLogIndex(index + 1), term, time: asWallClockTime(1), kind: 'command', data } as const];
   const message: AppendRequest = {
     type: 'append-request',
@@ -62,10 +65,8 @@ describe('a proposal', () => {
 });
 
 it('distinguishes writes that grow the store from those that a full store accepts', () => {
-  const [write, remove] = [
-    { type: 'put', key: 'k', value: 'v', lease: null },
-    { type: 'delete', key: 'k', start: 'k', end: null },
-  ] as const;
+  const write = { type: 'put', key: 'k', value: 'v', lease: null } as const;
+  const remove = { type: 'delete', key: 'k', start: 'k', end: null } as const;
   const grows = (command: object): boolean => toProposal({ ...command, request: null } as KvCommand).growsStore;
   const transaction = (...failure: object[]) => ({ type: 'transaction', compares: [], success: [], failure });
   const growing = [

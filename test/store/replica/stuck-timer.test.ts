@@ -145,7 +145,8 @@ it('lets a lagging node refuse new calls and keep its open ones, and serves a cl
       const { id: ID } = await kv.grantLease(600_000);
       await kv.put('lock/holder', '');
       const lock = etcd.unary('Lock', { name: Buffer.from('lock'), lease: ID }, 600_000);
-      const [renewed, watched]: [unknown[], unknown[]] = [[], []];
+      const renewed: unknown[] = [];
+      const watched: unknown[] = [];
       const watch = etcd.start('Watch', 600_000, ({ events }) => watched.push(...events));
       watch.send({ create_request: { key: Buffer.from('lock/holder') } });
       await world.sleep(200);

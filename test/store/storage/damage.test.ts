@@ -107,11 +107,13 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
     return path;
   },
   'a record over another': ({ disk }, random) => {
-    const [from, to] = [pick(random, segments(disk)), pick(random, segments(disk))];
+    const from = pick(random, segments(disk));
+    const to = pick(random, segments(disk));
     const source = records(disk.peek(from));
     const targets = records(disk.peek(to));
     if (source.length === 0 || targets.length === 0) return 'none';
-    const [record, target] = [pick(random, source), pick(random, targets)];
+    const record = pick(random, source);
+    const target = pick(random, targets);
     const bytes = Buffer.from(disk.peek(from).subarray(record.at, record.end));
     bytes.copy(disk.peek(to), target.at);
     return `${from} ${record.at} over ${to} ${target.at}`;
@@ -134,7 +136,8 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
     const bytes = disk.peek(path);
     const all = records(bytes);
     const place = random.integer(0, all.length - 1);
-    const [a, b] = [all[place], all[place + 1]];
+    const a = all[place];
+    const b = all[place + 1];
     if (a === undefined || b === undefined) return 'none';
     const swapped = Buffer.concat([bytes.subarray(b.at, b.end), bytes.subarray(a.at, a.end)]);
     swapped.copy(bytes, a.at);
@@ -151,7 +154,8 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
     return `${path} ${at}`;
   },
   'a segment under the name of another': ({ disk }, random) => {
-    const [from, to] = [pick(random, segments(disk)), pick(random, segments(disk))];
+    const from = pick(random, segments(disk));
+    const to = pick(random, segments(disk));
     disk.put(to, Buffer.from(disk.peek(from)));
     return `${from} as ${to}`;
   },

@@ -62,7 +62,8 @@ describe('the log on a real disk', () => {
   });
 
   it('writes durably into a file that has another name by now, and closes all that it opened', async () => {
-    const [before, after] = [join(dir, 'before'), join(dir, 'after')];
+    const before = join(dir, 'before');
+    const after = join(dir, 'after');
     const descriptors = async (): Promise<number> => (await readdir('/dev/fd')).length;
     const atFirst = await descriptors();
     const file = await new Promise<DiskFile>((resolve, reject) =>

@@ -69,7 +69,8 @@ describe('the last batch', () => {
 
   it('zeroed from any eighth byte on is cut if it was not acknowledged, and refused if it was', () => {
     const records = recordsOf(UNPROMISED.peek(LOG));
-    const [from, to] = [records[1]?.at ?? 0, records[3]?.end ?? 0];
+    const from = records[1]?.at ?? 0;
+    const to = records[3]?.end ?? 0;
     for (let at = from; at < to; at += 8) {
       const unpromised = UNPROMISED.copy();
       unpromised.peek(LOG).fill(0, at);
@@ -97,7 +98,8 @@ describe('the last batch', () => {
 
   it('in a file cut at any byte is the same', () => {
     const records = recordsOf(UNPROMISED.peek(LOG));
-    const [from, to] = [records[1]?.at ?? 0, records[3]?.end ?? 0];
+    const from = records[1]?.at ?? 0;
+    const to = records[3]?.end ?? 0;
     for (let size = from; size < to; size += 1) {
       for (const [image, expected] of [
         [UNPROMISED, ['first']],
@@ -112,7 +114,8 @@ describe('the last batch', () => {
 
   it('with any byte changed is refused, acknowledged or not', () => {
     const records = recordsOf(UNPROMISED.peek(LOG));
-    const [from, to] = [records[1]?.at ?? 0, records[3]?.end ?? 0];
+    const from = records[1]?.at ?? 0;
+    const to = records[3]?.end ?? 0;
     for (let at = from; at < to; at += 1) {
       for (const [image, expected] of [
         [UNPROMISED, 'suspect'],

@@ -6,7 +6,8 @@ const failure = new Error('EIO');
 
 describe('a disk procedure', () => {
   it('stops at a failed step and passes its error to the callback', () => {
-    const [later, done] = [vi.fn(), vi.fn()];
+    const later = vi.fn();
+    const done = vi.fn();
     function* procedure(): Procedure {
       yield (next) => next(failure);
       yield later;

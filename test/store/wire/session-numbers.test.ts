@@ -7,7 +7,9 @@ describe('the numbers of a session', () => {
     const session = new SessionNumbers();
     expect(session.next()).toBeNull();
     session.opened(7);
-    const [first, second, third] = [session.next(), session.next(), session.next()];
+    const first = session.next();
+    const second = session.next();
+    const third = session.next();
     expect(third?.request).toEqual({ session: 7, sequence: 3, acknowledged: 0 });
     third?.settle();
     second?.settle();
@@ -30,7 +32,8 @@ describe('the numbers of a session', () => {
   });
 
   it('cannot crowd a late write out of the session in the store', () => {
-    const [session, table] = [new SessionNumbers(), new SessionTable()];
+    const session = new SessionNumbers();
+    const table = new SessionTable();
     session.opened(1);
     const reply = table.open(1);
     const late = session.next() ?? expect.fail();

@@ -93,7 +93,9 @@ function listSent(
 }
 
 function drawStep({ type, event, nodes }: ElectionStep, messages: readonly MessageRow[], lanes: Lanes): Row {
-  const [cells, { glyphs }, raft] = [drawEmptyLanes(lanes), lanes, event?.raft];
+  const cells = drawEmptyLanes(lanes);
+  const { glyphs } = lanes;
+  const raft = event?.raft;
   const [from = '', to = ''] = nodes;
   if (type === 'request' && event !== null && raft?.type === 'election') {
     const [kind, style] = raft.preVote ? (['pre-vote', 'dim'] as const) : (['vote', termStyle(raft.term)] as const);
@@ -140,7 +142,8 @@ function drawOtherAnswers(
     events.some(({ node, raft }) => node === message.from && raft?.type === 'vote-received' && raft.from === message.to);
   const requests = events.filter(isCandidacy).flatMap((event) => listSent(messages, 'vote', event.node, event));
   return requests.flatMap((row) => {
-    const [{ from, to }, verdict] = [row.message, row.end?.type === 'received' ? row.end.verdict : ''];
+    const { from, to } = row.message;
+    const verdict = row.end?.type === 'received' ? row.end.verdict : '';
     const refusal = Object.entries(REFUSAL_RULES).find(([reason]) => reason === verdict)?.[1].label;
     if (isNamed(row) || (verdict !== 'granted' && refusal === undefined)) return [];
     const cells = drawEmptyLanes(lanes);

@@ -53,7 +53,8 @@ export function drawPrograms(
 }
 
 function drawArrow({ call }: ShownCall, side: 0 | 1, width: number, glyphs: Glyphs): Row {
-  const [text, style] = [span(call), PROGRAM_STYLES[side]];
+  const text = span(call);
+  const style = PROGRAM_STYLES[side];
   const line = glyphs.horizontal.repeat(Math.max(0, width - text.cells - 2));
   return side === 0 ? [text, span(` ${line}${glyphs.cursor}`, style)] : [span(`${shapesOf(glyphs).from}${line} `, style), text];
 }

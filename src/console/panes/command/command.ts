@@ -78,7 +78,8 @@ export const commandLine: Overlay<CommandLine> = {
   footer: ({ prompt }) => prompt.preview,
   hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],
   onKey: (state, own, key) => {
-    const [name, { line }] = [keyName(key), own.prompt];
+    const name = keyName(key);
+    const { line } = own.prompt;
     if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) return closed(state);
     // Up brings the line back.
     if (name === 'escape' && line.search === null)

@@ -197,7 +197,8 @@ const MAX_TYPED_UNITS = 8_192;
 
 /** A value that cannot be typed on one line, or must stay hidden, is read from standard input. */
 function commandOf(edit: KeyEdit): string {
-  const [{ key, base }, value] = [edit, valueOfEdit(edit)];
+  const { key, base } = edit;
+  const value = valueOfEdit(edit);
   const lease = base?.lease === undefined ? '' : ` --lease ${base.lease}`;
   const canBeTyped = value.length <= MAX_TYPED_UNITS && escapeForTerminal(value) === value && isEditable(edit);
   return `put ${quoteWordIfNeeded(key)} ${canBeTyped ? quoteWordIfNeeded(value) : '-'}${lease}`;

@@ -81,7 +81,9 @@ export const eventsView: View = {
 };
 
 function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const [all, filter, { items, dropped }] = [visibleEvents(state), filterOf(state, 'events'), state.events];
+  const all = visibleEvents(state);
+  const filter = filterOf(state, 'events');
+  const { items, dropped } = state.events;
   const title = panelTitle(
     `EVENTS ${formatWithCommas(all.length)}${filter === '' ? '' : ` of ${formatWithCommas(items.length)}`}`,
     width,
@@ -109,7 +111,8 @@ const renderList = memoize(
         highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row, width, glyphs.ellipsis),
       );
     });
-    const [rows, above] = [blocks.flat(), blocks.slice(0, cursor - first).flat().length];
+    const rows = blocks.flat();
+    const above = blocks.slice(0, cursor - first).flat().length;
     const top = clamp(above - ((height - 1) >> 1), 0, rows.length - height);
     return rows.slice(top, top + height);
   },

@@ -72,7 +72,8 @@ function list(state: State, own: Menu, items = listRows(state, own)): List {
 }
 
 function onKey(state: State, own: Menu, key: LineEditorInputEvent): State {
-  const [pressed, items] = [keyName(key) ?? '', buildFaultMenu(state, own.nodes, own.client)];
+  const pressed = keyName(key) ?? '';
+  const items = buildFaultMenu(state, own.nodes, own.client);
   // A key of the user keeps its action. The item that has it as its letter is chosen with the cursor.
   const action = FIXED_KEYS.includes(pressed) ? undefined : ownActionOf(state, pressed);
   const name = action === undefined ? pressed : MOVE_KEYS[action];

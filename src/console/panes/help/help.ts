@@ -151,7 +151,8 @@ function listLines(entries: readonly HelpEntry[], first: number, overlay: Help, 
 }
 
 function drawEntries(state: State, overlay: Help, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const [entries, { cursor }] = [listHelp(state, overlay.filter, overlay.palette), overlay];
+  const entries = listHelp(state, overlay.filter, overlay.palette);
+  const { cursor } = overlay;
   const selected = entries[cursor];
   if (entries.length === 0) return [textRow(' Nothing matches.', 'dim')];
   const { pages, room } = planSheet(entries, overlay, { width, height });

@@ -54,7 +54,8 @@ function versionList(state: State, own: OpenKey): List {
 
 function editOpenKey(state: State, own: OpenKey, action: string): State {
   const versions = findDetail(state, own.key)?.history?.versions ?? [];
-  const [newest, chosen] = [versions[0], versions[own.version]];
+  const newest = versions[0];
+  const chosen = versions[own.version];
   const current = newest?.type === 'put' ? newest.kv : null;
   if (chosen === undefined) return notify(state, 'The versions of this key are not loaded.');
   if (action !== 'restore-version')

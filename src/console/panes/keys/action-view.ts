@@ -42,7 +42,9 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
       .flatMap((text) => (text === false ? [] : wrapTextByWord(escapeForTerminal(text), width - 2, '...')))
       .map((line) => textRow(` ${line}`, style));
   if (stage !== 'review') return rows(run.stop === null ? 'warn' : 'bad', ...notes);
-  const [overwrites, unseen, transactions] = [countOverwrites(action), unseenChangesOf(action).length, run.pending.length];
+  const overwrites = countOverwrites(action);
+  const unseen = unseenChangesOf(action).length;
+  const transactions = run.pending.length;
   const hasSeveral = countKeys(run.plan.changes) + run.kept.length > 1;
   return [
     ...rows('warn', ...notes, ...describePassed(undo?.passed ?? [])),
@@ -71,11 +73,9 @@ export const planRowCount = (state: State, action: KeyAction): number =>
 export function renderActionPanel(state: State, action: KeyAction, { width }: Area, glyphs: Glyphs): readonly Row[] {
   const { verb, stage, undo, target, run, selections, top } = action;
   const remarks = remarkRows(action, width);
-  const [room, items, count] = [
-    roomBelow(state, remarks),
-    stage === 'review' ? listPlanItems(action) : [],
-    run.plan.changes.length,
-  ];
+  const room = roomBelow(state, remarks);
+  const items = stage === 'review' ? listPlanItems(action) : [];
+  const count = run.plan.changes.length;
   const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
   const subject = change ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
   const position = items.length > room ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)] : [];
@@ -95,7 +95,8 @@ export function renderActionPanel(state: State, action: KeyAction, { width }: Ar
 
 /** Null unless the plan gives one key an earlier value. */
 function renderRevertedValue([only]: readonly PlannedChange[], { width, height }: Area): readonly Row[] | null {
-  const [stored, restored] = [only?.replacedValue, only?.reverts?.[0]?.before?.value];
+  const stored = only?.replacedValue;
+  const restored = only?.reverts?.[0]?.before?.value;
   if (only === undefined || stored === undefined || restored === undefined) return null;
   const name = [span(` ${sanitizeUntrustedText(only.key, width)}`), dim(`  ${REVERT_PHRASES.replace[0]}`)];
   return [name, ...renderValueChange(stored, restored, 'after the undo', { width, height: height - 1 })];

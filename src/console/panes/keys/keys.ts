@@ -93,7 +93,8 @@ function goBack(state: State, run: (state: State) => State): State {
 }
 
 function openRow(state: State): State {
-  const [row, keys] = [rowUnderCursor(state), keyList.get(state)];
+  const row = rowUnderCursor(state);
+  const keys = keyList.get(state);
   const words = hasNoMatch(keys) ? toValueSearch(searchTextOf(keys)) : null;
   if (words !== null) return SEARCH.set(state, words);
   return row === undefined || keyUnderCursor(state) ? onKey(state, (kv) => openKey(state, kv)) : toggleFolder(state, row);

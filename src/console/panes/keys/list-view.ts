@@ -182,7 +182,8 @@ function actionHints(state: State): Row {
 }
 
 function remarkOf(state: State): Row {
-  const [keys, { selections }] = [keyList.get(state), marks.get(state)];
+  const keys = keyList.get(state);
+  const { selections } = marks.get(state);
   const parts: readonly Row[] = [
     ...(selections.length === 0
       ? []
@@ -201,7 +202,8 @@ function remarkOf(state: State): Row {
 
 function explainEmptyList(state: State, keys: KeyList): readonly string[] {
   if (!hasNoMatch(keys)) return isScanned(keys) ? [] : ['Loading the first keys'];
-  const [text, { keymap }] = [searchTextOf(keys), state];
+  const text = searchTextOf(keys);
+  const { keymap } = state;
   if (text === '')
     return [keys.at === null ? `The store is empty. Press ${keyFor(keymap, 'new-key')} to add a key.` : 'The store was empty.'];
   const words = toValueSearch(text);

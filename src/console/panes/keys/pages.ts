@@ -119,7 +119,8 @@ export function loadPage(shown: State): State {
   if (keys.loadedAt === null) return request(state, 'from', keys.prefix, pageRows(state));
   if (keys.failure === null && keys.rows.length === 0 && keys.first > 0)
     return request(state, 'end', prefixRangeEnd(keys.prefix) ?? '', pageRows(state));
-  const [first, last] = [keys.rows[0], keys.rows.at(-1)];
+  const first = keys.rows[0];
+  const last = keys.rows.at(-1);
   const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
   const hasChanged = keys.isOutdated || (keys.at === null && isStoreNewer(state, keys.revision));
   if (keys.failure !== null || first === undefined || last === undefined)
@@ -138,7 +139,8 @@ export function loadPage(shown: State): State {
 
 /** At another moment the list is loaded again, with the cursor at the same position. */
 export function atMoment(state: State): State {
-  const [at, keys] = [shownRevisions(state)?.revision ?? null, keyList.get(state)];
+  const at = shownRevisions(state)?.revision ?? null;
+  const keys = keyList.get(state);
   return keys.at === at ? state : restartList(state, { at, pendingCursor: (keys.pendingCursor ?? keys.cursor) || null });
 }
 

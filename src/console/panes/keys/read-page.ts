@@ -40,7 +40,8 @@ type Bounds = Pick<RangeQuery, 'start' | 'end'> & { readonly prefix?: string };
 
 function boundsOf({ prefix, kind, key }: PageRequest): Bounds {
   if (kind === 'before') return { start: prefix, end: key };
-  const [start, end] = [kind === 'end' ? prefix : key, prefixRangeEnd(prefix)];
+  const start = kind === 'end' ? prefix : key;
+  const end = prefixRangeEnd(prefix);
   // An older node refuses a binary bound, but can resolve the prefix.
   return end?.isWellFormed() === false ? { start, end: null, prefix } : { start, end };
 }
@@ -80,7 +81,9 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
   });
   for (;;) {
     items.push(...foldKeys(page.kvs, { ...request, startsClosed }));
-    const [last, left, wanted] = [items.at(-1), page.count - page.kvs.length, request.limit - items.length];
+    const last = items.at(-1);
+    const left = page.count - page.kvs.length;
+    const wanted = request.limit - items.length;
     if (last === undefined || page.kvs.length === 0 || !page.more) return withKeysLeft(left);
     // A page of keys alone is short only if its values are large.
     if (isKey(last) && (wanted <= 0 || items.every(isKey))) return withKeysLeft(left);

@@ -109,7 +109,8 @@ export const isMarked = (state: State, row: TreeRow): boolean =>
 export function toggleMark(state: State): State {
   const row = rowUnderCursor(state);
   if (row === undefined) return notify(state, 'No key under the cursor.');
-  const [own, wasMarked] = [selectRow(state, row), isMarked(state, row)];
+  const own = selectRow(state, row);
+  const wasMarked = isMarked(state, row);
   const others = marks.get(state).selections.filter((each) => !isSame(each, own));
   const around = others.filter((each) => covers(state, each, row));
   if (own.isPrefix && around[0] !== undefined)
@@ -150,7 +151,8 @@ export function toggleAllMarks(state: State): State {
 
 /** What an action applies to: the marks, or else the row under the cursor. */
 export function selectedKeys(state: State): readonly KeySelection[] {
-  const [{ selections }, row] = [marks.get(state), rowUnderCursor(state)];
+  const { selections } = marks.get(state);
+  const row = rowUnderCursor(state);
   return selections.length > 0 || row === undefined ? selections : [selectRow(state, row)];
 }
 

@@ -122,7 +122,8 @@ function nameRows(state: State, names: readonly LockOrElectionClaims[], width: n
 }
 
 function leaseRows(state: State, { leases: loaded, count }: LeaseList, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
-  const [leases, cursor] = [filterLeases(state), leaseCursor(state)];
+  const leases = filterLeases(state);
+  const cursor = leaseCursor(state);
   const title = panelTitle(
     `LEASES ${leases.length === 0 ? '' : `${cursor + 1} of `}${formatWithCommas(leases.length)}`,
     width,

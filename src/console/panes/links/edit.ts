@@ -69,7 +69,8 @@ function editedRule(state: State, { from, to }: Link): LinkImpairment {
 }
 
 export function onLink(state: State, run: (state: State, link: Link) => State): State {
-  const [from, to] = [state.nodeCursor, columnOf(state)];
+  const from = state.nodeCursor;
+  const to = columnOf(state);
   if (from === null || to === null || from === to) return notify(state, 'A node has no link to itself.');
   return refuseChange(state) ?? run(state, { from, to });
 }

@@ -165,7 +165,8 @@ function editKeys(state: State): Row {
 
 /** Describes the network link under the cursor as text. */
 function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row[] {
-  const [from, to] = [state.nodeCursor, columnOf(state)];
+  const from = state.nodeCursor;
+  const to = columnOf(state);
   if (from === null || to === null) return [];
   if (from === to)
     return [
@@ -195,7 +196,8 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
 /** Describes the faults that are set on a network link, or that will be set when the current edit is submitted. */
 function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): readonly Row[] {
   const { status, keymap } = state;
-  const [fault, draft] = [findNewestLinkFault(status, from, to), draftOf(state)];
+  const fault = findNewestLinkFault(status, from, to);
+  const draft = draftOf(state);
   if (draft?.from === from && draft.to === to) {
     const becomes = formatLinkImpairment(draft.rule) || 'no faults';
     const stays = ` ${glyphs.ellipsis} ${keyFor(keymap, 'back')} cancels`;

@@ -39,13 +39,15 @@ export function drawDiagram(
   glyphs: Glyphs,
 ): readonly Row[] {
   const ids: readonly string[] = state.status.nodes.map(({ id }) => id);
-  const [width, room] = [box.width - 2, Math.max(0, box.height - 2)];
+  const width = box.width - 2;
+  const room = Math.max(0, box.height - 2);
   const left = width - TIME_CELLS - 3 * ids.length < MIN_TEXT_CELLS ? 2 : TIME_CELLS;
   const pitch = clamp(Math.floor((width - left - TEXT_CELLS) / Math.max(1, ids.length)), 3, 10);
   const layout: Layout = { ids, pitch, textCells: width - left - pitch * ids.length, glyphs };
   const top = clamp(cursor - Math.floor(room / 3), 0, lines.length - room);
   const rows = lines.slice(top, top + room).map((line, i) => {
-    const [lanes, text] = [drawLanes(line, layout), describeLine(line, layout)];
+    const lanes = drawLanes(line, layout);
+    const text = describeLine(line, layout);
     // Beside a date, the column has no room for seconds, and beside a year none for the time.
     const time = left === TIME_CELLS ? formatTraceTime(state, line.time).replace(/^(\w{3} \d\d \d\d:?\d\d).*/, '$1') : '';
     const row = [span(top + i === cursor ? glyphs.cursor : ' ', 'key'), dim(`${time} `.padStart(left - 1)), ...lanes, ...text];

@@ -83,7 +83,8 @@ function explain(state: State, line: TraceLine | undefined): string {
 }
 
 function describeProblems(state: State): string | null {
-  const [{ trace }, { status, replay }] = [traceView.get(state), state];
+  const { trace } = traceView.get(state);
+  const { status, replay } = state;
   if (trace === null) return 'This cluster has no message trace: its nodes do not report their Raft messages.';
   if (replay && trace.rows.length === 0) return 'This recording holds no messages.';
   const nodes = status.nodes.map(({ id }) => id).filter((id) => trace.problems.has(id));

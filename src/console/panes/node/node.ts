@@ -70,7 +70,8 @@ function renderNodeDetailView(state: State, id: string, width: number, glyphs: G
 }
 
 function renderLink(state: State, id: NodeId, peer: NodeId, glyphs: Glyphs): readonly Row[] {
-  const [link, back] = [linksOf(state).get(`${id}>${peer}`), linksOf(state).get(`${peer}>${id}`)];
+  const link = linksOf(state).get(`${id}>${peer}`);
+  const back = linksOf(state).get(`${peer}>${id}`);
   if (link === undefined || back === undefined) return [];
   const row = [
     span(` ${id} ${glyphs.arrow} ${peer} `, 'bold'),

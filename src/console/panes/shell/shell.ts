@@ -69,7 +69,8 @@ export const shellView: View = {
     ['PgUp', 'scroll'],
   ],
   onKey: (state, key) => {
-    const [name, field] = [keyName(key), fieldOf(state)];
+    const name = keyName(key);
+    const field = fieldOf(state);
     const { line, candidates } = field.prompt;
     // An empty line has nothing to complete, so Tab continues to the next view.
     if (line.text === '' && line.search === null && (name === 'tab' || name === 'shift-tab') && bindingOfKey(state, name))

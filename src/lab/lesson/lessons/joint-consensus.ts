@@ -15,8 +15,10 @@ function noteJointConfiguration(facts: LessonFacts): boolean {
 }
 
 function describeBothLists(facts: LessonFacts): BilingualText {
-  const [before, after] = [facts.saved('old'), facts.saved('new')];
-  const [old, next] = [formatBilingualNameList(before), formatBilingualNameList(after)];
+  const before = facts.saved('old');
+  const after = facts.saved('new');
+  const old = formatBilingualNameList(before);
+  const next = formatBilingualNameList(after);
   return bilingual(
     `For a moment two lists of voters applied: the old one (${old.en}) and the new one (${next.en}). Every election and every write needed ${majority(before.length)} nodes of the old list and ${majority(after.length)} of the new, so neither could decide alone. This is joint consensus. Once it was committed, the leader switched to the new list.`,
     `有一小段时间两份名单同时有效：${old.zh}，以及 ${next.zh}。每次选举和每次写入都需要前者中的 ${majority(before.length)} 个和后者中的 ${majority(after.length)} 个节点，所以任何一份名单都不能撇开另一份作决定。等这个联合配置写入了两边的多数派，领导者才追加只含新名单的配置。`,

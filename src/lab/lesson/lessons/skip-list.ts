@@ -127,7 +127,9 @@ const SEARCH: LessonPart = {
       of: 'comparisons',
       text: bilingual('The comparisons', '比较次数'),
       outcome: (facts) => {
-        const [count, linked, binary] = [facts.noted('comparisons'), facts.noted('linked'), facts.noted('binary')];
+        const count = facts.noted('comparisons');
+        const linked = facts.noted('linked');
+        const binary = facts.noted('binary');
         if (count === null || linked === null || binary === null) return null;
         return {
           choice: null,
@@ -229,8 +231,10 @@ const GROWTH: LessonPart = {
       of: 'growth',
       text: bilingual('How it grew', '增长情况'),
       outcome: (facts) => {
-        const [few, many] = [facts.noted('skip 1000'), facts.noted('skip 100000')];
-        const [short, long] = [facts.noted('list 1000'), facts.noted('list 100000')];
+        const few = facts.noted('skip 1000');
+        const many = facts.noted('skip 100000');
+        const short = facts.noted('list 1000');
+        const long = facts.noted('list 100000');
         if (few === null || many === null || short === null || long === null) return null;
         const ratio = many / few;
         const times = ratio.toFixed(1);

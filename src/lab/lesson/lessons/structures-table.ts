@@ -221,7 +221,9 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
       text: bilingual('The slowest insert', '插入最慢的'),
       outcome: (facts) => {
         const last = extreme(facts, 'insert', 'most');
-        const [skip, tree, array] = [facts.noted('insert skip'), facts.noted('insert tree'), facts.noted('insert array')];
+        const skip = facts.noted('insert skip');
+        const tree = facts.noted('insert tree');
+        const array = facts.noted('insert array');
         if (last === null || skip === null || tree === null || array === null) return null;
         const name = STRUCTURE_NAMES[last.kind];
         return {

@@ -73,7 +73,9 @@ function measureChanges(
   budgetMs: number,
   watch: MillisecondClock,
 ): { readonly insertNs: number; readonly deleteNs: number } {
-  let [insertMs, deleteMs, calls] = [0, 0, 0];
+  let insertMs = 0;
+  let deleteMs = 0;
+  let calls = 0;
   for (let from = 0; insertMs + deleteMs < 2 * budgetMs; from = (from + BATCH_KEYS) % keys.length) {
     const turn = keys.slice(from, from + BATCH_KEYS);
     const startedAt = watch();

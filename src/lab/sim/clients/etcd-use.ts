@@ -35,7 +35,8 @@ export function inEtcdForm(
 function stepOf(operation: TransactionOperation, known: SimClientObservations, random: RandomSource): EtcdStep {
   if (random.next() < 0.2) {
     const compare: EtcdComparison = { key: 'k', end: null, target: 'version', result: 'less', operand: random.integer(1, 30) };
-    const [one, other] = [stepOf(operation, known, random), stepOf(operation, known, random)];
+    const one = stepOf(operation, known, random);
+    const other = stepOf(operation, known, random);
     return { type: 'nested', compares: [compare], success: [one], failure: [other] };
   }
   if (operation.type === 'delete') return operation;

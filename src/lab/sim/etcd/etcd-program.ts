@@ -118,7 +118,8 @@ export class EtcdProgram {
 
   async #put(): Promise<boolean> {
     this.#values += 1;
-    const [value, floor] = [`${this.machine.name}.${this.#values}`, this.#floor];
+    const value = `${this.machine.name}.${this.#values}`;
+    const floor = this.#floor;
     const written = await this.#call('Put', { key: Buffer.from(this.#pick(DATA_KEYS)), value: Buffer.from(value) });
     if (written instanceof EtcdError) {
       if (isDefiniteEtcdError(written)) this.#neverWritten.push(value);
@@ -132,7 +133,9 @@ export class EtcdProgram {
   }
 
   async #read(): Promise<boolean> {
-    const [key, floor, serializable] = [this.#pick(DATA_KEYS), this.#floor, this.#options.random.next() < 0.2];
+    const key = this.#pick(DATA_KEYS);
+    const floor = this.#floor;
+    const serializable = this.#options.random.next() < 0.2;
     const found = await this.#call('Range', { key: Buffer.from(key), serializable });
     if (found instanceof EtcdError) return false;
     const [kv] = found.kvs;

@@ -59,7 +59,8 @@ export class EtcdWatcher {
 
   #check({ canceled, compact_revision, created, events, header }: WatchResponse): void {
     for (const { kv } of events) {
-      const [revision, next] = [Number(kv?.mod_revision), this.#next];
+      const revision = Number(kv?.mod_revision);
+      const next = this.#next;
       const isNext = revision === next && this.#model.at(String(kv?.key), next)?.value === String(kv?.value);
       assert(isNext, IN_ORDER, () => ({ key: String(kv?.key), revision, next }));
       this.revision = revision;

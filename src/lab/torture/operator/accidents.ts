@@ -8,7 +8,8 @@ const NOTICE_MS = 5_000;
 /** A moved node's old machine boots again, and would complete a majority that the node itself is not part of. */
 export async function clone(op: Operator): Promise<void> {
   const [id, leader, absent] = op.draw();
-  const [leftover, oldUrl] = [`${id}-leftover`, op.urlOf(id)];
+  const leftover = `${id}-leftover`;
+  const oldUrl = op.urlOf(id);
   await op.makeLeader(leader);
   await op.prod(`member update ${id}=${await op.site.newAddress()}`);
   await op.stop(id);

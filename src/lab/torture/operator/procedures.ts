@@ -137,7 +137,8 @@ async function readdress(op: Operator): Promise<void> {
 async function credentials(op: Operator): Promise<void> {
   const [id, other] = op.draw();
   const file = op.site.path('prod/client.token');
-  const [tokens, guest] = [readFileSync(file, 'utf8').trim(), createAccessToken().trim()];
+  const tokens = readFileSync(file, 'utf8').trim();
+  const guest = createAccessToken().trim();
   const distribute = async (text: string): Promise<void> => {
     writeFileSync(file, text);
     await op.prod('sync');
@@ -178,7 +179,8 @@ async function recover(op: Operator): Promise<void> {
   await op.stop(...lost);
   const folder = `machines/${survivor}`;
   const plan = await op.command(`recover ${folder} --yes`, { writes: [folder, `${folder}/data`], done: /needs no recovery/ });
-  const [index, term] = [lastNumber(plan, /up to entry (\d+)/g), lastNumber(plan, /of term (\d+)/g)];
+  const index = lastNumber(plan, /up to entry (\d+)/g);
+  const term = lastNumber(plan, /of term (\d+)/g);
   op.programs.ackedWrites.giveUp(op.programs.access.clusterId, (ack) => ack.index <= index && ack.term <= term);
   op.site.start(survivor);
   await op.check();

@@ -68,7 +68,8 @@ export class Programs {
   createWriter(ignoresIds = false, deadlineMs = CALL_MS): Writer {
     this.#writers += 1;
     const name = `client-${this.#writers}`;
-    let [cluster, count] = ['', 0];
+    let cluster = '';
+    let count = 0;
     const answered = { writes: 0, memberLists: 0 };
     const dial: NodeDialer = async (options) => {
       const connection = await this.#dial(options);

@@ -59,7 +59,8 @@ export class Site {
   async run(line: string, interruption: Interruption | null = null): Promise<CommandOutput> {
     this.#signal.throwIfAborted();
     this.#log(`raftkv-tui ${line}`);
-    let [text, left] = ['', interruption?.changes ?? 0];
+    let text = '';
+    let left = interruption?.changes ?? 0;
     const onChange = (): void => {
       left -= 1;
       if (left === 0) child.kill('SIGKILL');

@@ -13,7 +13,8 @@ const STORED_VERBS = ['stall', 'rot', 'restart', 'start'] as const;
 export function createBriefFault(verb: BriefFaultVerb, nodes: readonly NodeId[], since: number, lengthMs = 0): EndedFault {
   const length = verb === 'stall' ? ` ${formatDuration(lengthMs)}` : '';
   const command = `${verb === 'freeze' ? 'a pause of' : verb} ${nodes.join(',')}${length}`;
-  const [kind, until] = [verb === 'stall' || verb === 'freeze' ? 'pause' : 'kill', since + lengthMs] as const;
+  const kind = verb === 'stall' || verb === 'freeze' ? 'pause' : 'kill';
+  const until = since + lengthMs;
   return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until, verb };
 }
 

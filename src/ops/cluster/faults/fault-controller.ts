@@ -375,7 +375,8 @@ function describeFaults(
 }
 
 function refuseMajority(damaged: readonly NodeId[], voters: readonly NodeId[], force: boolean): void {
-  const [rotten, count] = [damaged.filter((node) => voters.includes(node)), voters.length];
+  const rotten = damaged.filter((node) => voters.includes(node));
+  const count = voters.length;
   if (force || rotten.length <= count - majority(count)) return;
   throw new ClusterError(
     `Together with earlier faults, this would damage ${rotten.length} of ${formatCountWithNoun(count, 'voter')} (${rotten.join(', ')}), and acknowledged writes could be lost. Keep a majority undamaged, or add --force.`,

@@ -158,7 +158,8 @@ async function planConfigs(source: Source, members: readonly Member[]): Promise<
 async function planNode(source: Source, change: NodeChange): Promise<Write | null> {
   const { member, found, config } = change;
   const { dir, access } = source;
-  const [folder, data] = [paths.node(dir, member.id), paths.data(dir, member.id)];
+  const folder = paths.node(dir, member.id);
+  const data = paths.data(dir, member.id);
   const isTarget = member.id === source.target;
   if (found === null && !isTarget && source.caKey === null) return null;
   const configError = findConfigProblem(config);
@@ -211,7 +212,8 @@ async function readTokens(dir: string, folder: string): Promise<ReadonlyMap<stri
 }
 
 async function readConfig({ dir, access, ca }: Source, id: string): Promise<NodeConfig | null> {
-  const [folder, path] = [paths.node(dir, id), paths.config(dir, id)];
+  const folder = paths.node(dir, id);
+  const path = paths.config(dir, id);
   if (!existsSync(folder)) return null;
   await assertWritable(folder);
   const text = await read(path);
@@ -243,7 +245,8 @@ async function planCertificate(source: Source, { member, config }: NodeChange, i
   const { host, id } = machineOf(member);
   if (source.renews !== true) {
     const folder = paths.node(source.dir, id);
-    const [certificate, key] = [await read(join(folder, 'node.crt')), await read(join(folder, 'node.key'))];
+    const certificate = await read(join(folder, 'node.crt'));
+    const key = await read(join(folder, 'node.key'));
     if (certificate !== null && key !== null && isUsable({ certificate, key }, host)) return new Map();
     if (!isNeeded && source.caKey === null) return new Map();
   }

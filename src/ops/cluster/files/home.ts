@@ -53,7 +53,8 @@ export function findUnusedClusterDir(dir: string): string {
 
 /** The flags that select the local cluster in `dir`. */
 export function clusterFlagsOfFolder(dir: string): TypedFlags {
-  const [cluster, home] = [basename(dir), dirname(resolve(dir))];
+  const cluster = basename(dir);
+  const home = dirname(resolve(dir));
   try {
     if (home === defaultClustersHome()) return { cluster };
   } catch {

@@ -105,7 +105,8 @@ async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed && !signal?.aborted) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
-    const [own, leader] = [statuses.find(({ id }) => id === node), leaderOf(statuses)];
+    const own = statuses.find(({ id }) => id === node);
+    const leader = leaderOf(statuses);
     if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader)) return leader.id;
     if (own !== undefined && leader !== null && !own.repairing && own.divergence?.from.includes(leader.id) === true) {
       // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the

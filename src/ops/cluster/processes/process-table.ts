@@ -75,7 +75,8 @@ export function isProcessWorkingDirectory(
  * compared by inode, so neither a copy of it nor a new folder at its path matches.
  */
 export async function listProcessesInDeletedFolder(parent: string, name: string): Promise<readonly number[]> {
-  const [proc, wanted] = [procPath(''), fileNumber(parent)];
+  const proc = procPath('');
+  const wanted = fileNumber(parent);
   if (proc === null || wanted === null) return [];
   const pids = (await readdir(proc)).map(Number).filter(Number.isInteger);
   const links = await Promise.all(pids.map((pid) => readlink(`${proc}${pid}/cwd`).catch(() => '')));

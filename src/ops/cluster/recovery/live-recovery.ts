@@ -220,7 +220,8 @@ function isFresh(state: RecoveryState): boolean {
 
 /** A cluster that is already in use may have members that are down, so only a fresh one is awaited. */
 async function resume(options: LiveOptions, { members }: LivePlan, begun: RecoveryState): Promise<Omit<LiveResult, 'plan'>> {
-  const [clusterId, { successor }] = [clusterIdOf(begun), begun];
+  const clusterId = clusterIdOf(begun);
+  const { successor } = begun;
   if (successor === undefined || isFresh(begun)) return waitForMembers(options, clusterId, begun.members);
   return { successor, members: members.filter((state) => clusterIdOf(state) === clusterId) };
 }

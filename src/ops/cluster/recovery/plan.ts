@@ -108,7 +108,8 @@ function describeConflict(disks: readonly DiskFacts[]): string | null {
 function haveForked(one: DiskFacts, other: DiskFacts): boolean {
   return [one, other].some(({ commitIndex }) => {
     const index = Math.min(commitIndex, one.last.index, other.last.index);
-    const [a, b] = [one.checksumAt?.(index), other.checksumAt?.(index)];
+    const a = one.checksumAt?.(index);
+    const b = other.checksumAt?.(index);
     return a !== undefined && b !== undefined && a !== b && termAt(one, index) === termAt(other, index);
   });
 }
@@ -117,7 +118,8 @@ function haveForked(one: DiskFacts, other: DiskFacts): boolean {
 function hasMore(one: DiskFacts, other: DiskFacts): boolean {
   if (!holdsCommitted(one, other)) return false;
   if (!holdsCommitted(other, one)) return true;
-  const [a, b] = [one.last, other.last];
+  const a = one.last;
+  const b = other.last;
   return a.term > b.term || (a.term === b.term && a.index > b.index);
 }
 

@@ -48,7 +48,9 @@ export async function deleteJournal(dataDir: string): Promise<void> {
 
 /** Puts the draft in place. The paths in `spared` stay. Returns the folder of the old data, or null if there were none. */
 export async function replaceData(dataDir: string, stamp: string, spared: readonly string[]): Promise<string | null> {
-  const [draft, moving, old] = [join(dataDir, WORK, 'new'), join(dataDir, WORK, 'moving'), join(dataDir, `old-${stamp}`)];
+  const draft = join(dataDir, WORK, 'new');
+  const moving = join(dataDir, WORK, 'moving');
+  const old = join(dataDir, `old-${stamp}`);
   if (existsSync(draft)) {
     await copyOwner(existsSync(join(old, 'wal')) ? old : dataDir, [draft, ...(await listAll(draft))]);
     await moveContents(dataDir, old, spared);

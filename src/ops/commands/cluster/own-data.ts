@@ -32,10 +32,12 @@ export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId)
   const there: ReadOptions = { node, consistency: 'stale', ...(hasWithdrawn(status) ? { diverged: true } : {}) };
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);
-  const [own, others] = [rows(kv, { ...there, revision }), rows(kv, { revision: onLeader })];
+  const own = rows(kv, { ...there, revision });
+  const others = rows(kv, { revision: onLeader });
   const keys: DivergentKey[] = [];
   let missing = 0;
-  let [mine, theirs] = [await own.next(), await others.next()];
+  let mine = await own.next();
+  let theirs = await others.next();
   while (mine.done !== true || theirs.done !== true) {
     let order: number;
     if (mine.done === true) order = 1;

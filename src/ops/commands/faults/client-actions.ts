@@ -36,7 +36,8 @@ export function parseClientLink(
   const { nodes } = context.driver.status();
   // A member may be called "clients".
   const isClient = (end: string): boolean => parseClientEnd(end) !== null && !nodes.some(({ id }) => id === end);
-  const [isSender, isReceiver] = [isClient(from), isClient(to)];
+  const isSender = isClient(from);
+  const isReceiver = isClient(to);
   if (!isSender && !isReceiver) return null;
   if (isSender && isReceiver)
     throw new UsageError('one end of a link must be a node', { next: 'write clients n1, or n1 clients' });

@@ -351,12 +351,14 @@ function linkAction(
   impairment: Omit<ImpairLinkFaultAction, 'type' | 'from' | 'to' | 'bothWays' | 'forMs'>,
   seed: number | null = null,
 ): ClusterAction {
-  const [sender, receiver] = [getRequiredArgument(args, 'from'), getRequiredArgument(args, 'to')];
+  const sender = getRequiredArgument(args, 'from');
+  const receiver = getRequiredArgument(args, 'to');
   const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
   const ofClients = parseClientLink(context, sender, receiver, effect);
   if (ofClients !== null) return seed === null || ofClients.delayMs === null ? ofClients : { ...ofClients, seed };
   if (seed !== null) throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
-  const [from, to] = [parseLinkEnd(context, sender), parseLinkEnd(context, receiver)];
+  const from = parseLinkEnd(context, sender);
+  const to = parseLinkEnd(context, receiver);
   if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   return { type: 'link', from, to, ...effect };
 }

@@ -46,11 +46,9 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
     effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
     review: async (context, args) => {
       const plan = await readPlan(verb, context, args);
-      const [names, existing, warning] = [
-        plan.changes.map(({ key }) => key),
-        describeExisting(plan),
-        findNameWarning(plan, args),
-      ];
+      const names = plan.changes.map(({ key }) => key);
+      const existing = describeExisting(plan);
+      const warning = findNameWarning(plan, args);
       const text = `${WORDS[verb].present} ${describeKeys(names.length, names)} to ${quoteConsoleShellWord(namesOf(args)[1])}${existing === null ? '' : `, and replaces ${existing}`}${warning === null ? '' : `; ${warning}`}`;
       const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
       const neighbours = warnOfNeighbours(plan, args);
@@ -178,7 +176,8 @@ function resultOf(
 }
 
 async function listChanges(verb: Verb, context: CommandContext, args: Args, run: Run): Promise<CommandResult> {
-  const [{ plan }, refusal] = [run, findRefusal(run, args)];
+  const { plan } = run;
+  const refusal = findRefusal(run, args);
   const changes = plan.changes.map(({ key, target = '', overwrites }) => ({ key, target, overwrites }));
   const lines = changes.map(
     ({ key, target, overwrites }) => `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
@@ -195,7 +194,8 @@ async function listChanges(verb: Verb, context: CommandContext, args: Args, run:
 }
 
 async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<CommandResult> {
-  const [run, options] = [startRun(plan), callOptions(context, args)];
+  const run = startRun(plan);
+  const options = callOptions(context, args);
   const refuse = (problem: string, advice: readonly string[] = []): CommandResult => {
     const refused: Run = { ...run, stop: { type: 'conflict', problem } };
     return resultOf(context, args, refused, [describeProgress(refused)], advice);

@@ -153,7 +153,9 @@ async function countRange(context: CommandContext, args: Args, range: KeyRange):
 
 /** A script reads no more than the deletion needs. A user of etcd may even be allowed to delete keys, but not to read them. */
 async function planUnseen(context: CommandContext, args: Args, range: KeyRange): Promise<Plan> {
-  const [kv, options, { inBatches }] = [requireTransactionalStore(context), callOptions(context, args), args.flags];
+  const kv = requireTransactionalStore(context);
+  const options = callOptions(context, args);
+  const { inBatches } = args.flags;
   const least = inBatches ? 'keys' : 'count';
   try {
     return await planRangeDelete(kv, range, { inBatches, reads: context.isInteractive ? 'values' : least }, options);
@@ -164,14 +166,16 @@ async function planUnseen(context: CommandContext, args: Args, range: KeyRange):
 }
 
 async function deleteRange(context: CommandContext, args: Args, range: KeyRange, plan: Plan): Promise<CommandResult> {
-  const [started, options] = [performance.now(), callOptions(context, args)];
+  const started = performance.now();
+  const options = callOptions(context, args);
   const outcome = await execute(context, plan, options);
   const advice = await adviseRevert(context, outcome, [selectionAround(range)], options);
   if (outcome.stop !== null) {
     const failed = await reportStop(context, args, outcome, outcome.stop);
     return { ...failed, lines: [...failed.lines, ...advice], ...journalUpdateOf(outcome) };
   }
-  const [deleted, revision] = [countDone(outcome), lastRevisionOf(outcome)];
+  const deleted = countDone(outcome);
+  const revision = lastRevisionOf(outcome);
   const result: CommandResult = {
     ...journalUpdateOf(outcome),
     lines:

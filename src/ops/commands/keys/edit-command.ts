@@ -20,7 +20,8 @@ export const EDIT_COMMAND = defineCommand({
   surfaces: ['shell'],
   effect: 'changes',
   run: async (context, args) => {
-    const [{ driver, editor, signal }, key] = [context, getRequiredArgument(args, 'key')];
+    const { driver, editor, signal } = context;
+    const key = getRequiredArgument(args, 'key');
     if (editor === undefined && context.console === undefined)
       throw new UsageError('edit needs a terminal', { next: 'in a script, use put or cas' });
     const { kv } = await driver.kv.get(key, { signal });

@@ -111,7 +111,9 @@ async function listPrefixHistory(
 ): Promise<CommandResult> {
   if (args.values.has('key'))
     throw new UsageError('history takes either a key or --prefix', { next: 'write history KEY, or history --prefix P' });
-  const [started, options, { before }] = [performance.now(), readOptions(context, args), args.flags];
+  const started = performance.now();
+  const options = readOptions(context, args);
+  const { before } = args.flags;
   const limit = (args.flags.limit ?? DEFAULT_VERSIONS) || Number.POSITIVE_INFINITY;
   const { changes, more, since, revision, isComplete } = await readRecentChanges(
     context.driver,
@@ -241,7 +243,8 @@ async function warnOfFolder(context: CommandContext, key: string, options: CallO
 }
 
 function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
-  const [key, prefix] = [args.values.get('key'), args.flags.prefix];
+  const key = args.values.get('key');
+  const prefix = args.flags.prefix;
   if ((key === undefined) === (prefix === null)) {
     throw new UsageError('watch takes a key or --prefix', {
       next: 'write watch KEY, or watch --prefix P; --prefix "" means all keys',

@@ -25,7 +25,8 @@ export function shorten(value: string): string {
 
 /** Returns the preview of a put, or of a delete if the arguments have no value. Null if no single existing or new key changes. */
 export async function previewKeyChange(context: CommandContext, args: CommandArgs<typeof CALL_FLAGS>): Promise<string | null> {
-  const [key, value] = [args.values.get('key'), args.values.get('value')];
+  const key = args.values.get('key');
+  const value = args.values.get('value');
   if (key === undefined) return null;
   const name = quoteConsoleShellWord(key);
   const describe = (current: string): string =>

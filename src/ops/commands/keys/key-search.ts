@@ -66,7 +66,8 @@ function wordFinder(word: string): KeySearch['match'] {
     return found === null ? null : [found.index, found.index + found[0].length];
   };
   return (kv) => {
-    const [name, found] = [findIn(kv.key), findIn(kv.value)];
+    const name = findIn(kv.key);
+    const found = findIn(kv.value);
     // A match must not reveal a part of a value that is never shown, such as a Kubernetes Secret.
     const value = found === null || isNonUtf8ByteText(kv.value) || parseKubernetesObjectName(kv.value) !== null ? null : found;
     return name === null && value === null ? null : { name, value };

@@ -119,7 +119,9 @@ function scopeOf({ rest, flags: { prefix, all, to, until } }: Args): readonly Ke
 }
 
 async function readRevert(context: CommandContext, args: Args): Promise<CheckedRevert> {
-  const [kv, options, scope] = [requireTransactionalStore(context), callOptions(context, args), scopeOf(args)];
+  const kv = requireTransactionalStore(context);
+  const options = callOptions(context, args);
+  const scope = scopeOf(args);
   const { to, until, noLease: dropsLeases } = args.flags;
   const [first] = scope;
   if (first === undefined) {
@@ -175,7 +177,8 @@ function resultOf(run: Run, lines: readonly string[], more: object = {}): Comman
 }
 
 async function runRevert(context: CommandContext, args: Args, revert: CheckedRevert): Promise<CommandResult> {
-  const [{ plan }, options] = [revert, callOptions(context, args)];
+  const { plan } = revert;
+  const options = callOptions(context, args);
   const warned = revert.warnings.length > 0 ? { warnings: revert.warnings } : {};
   if (args.flags.dryRun) {
     const changes = revertsOf(plan.changes).map((write) => ({ key: write.key, action: revertEffectOf(write) }));
@@ -201,7 +204,9 @@ async function runRevert(context: CommandContext, args: Args, revert: CheckedRev
 }
 
 async function adviseNext(context: CommandContext, args: Args, revert: Revert, outcome: Outcome): Promise<readonly string[]> {
-  const [{ plan }, options, lease] = [revert, callOptions(context, args), { 'no-lease': args.flags.noLease }];
+  const { plan } = revert;
+  const options = callOptions(context, args);
+  const lease = { 'no-lease': args.flags.noLease };
   if (isRefused(outcome)) {
     const hasEarlier = 'entry' in revert && context.journal?.some((each) => each.id < revert.entry.id && !each.isRefused);
     return [

@@ -41,7 +41,9 @@ export const SEARCH_COMMAND = defineCommand({
     const { prefix, needsValues, match } = parseKeySearch(getRequiredArgument(args, 'text'));
     const limit = args.flags.limit || Number.POSITIVE_INFINITY;
     const matches: Found[] = [];
-    let [searched, revision, more] = [0, 0, false];
+    let searched = 0;
+    let revision = 0;
+    let more = false;
     const query = { prefix, keysOnly: !needsValues };
     for await (const page of readRangePages(context.driver.kv, query, readOptions(context, args), undefined, true)) {
       revision = page.revision;

@@ -94,7 +94,8 @@ function afterIsolating(node: NodeId, command: PreparedCommand, context: Command
     effect: command.effect === 'reads' ? isolation.effect : command.effect,
     consequence: isolation.consequence,
     question: async (where) => {
-      const [first, second] = [await isolation.question(where), await command.question(where)];
+      const first = await isolation.question(where);
+      const second = await command.question(where);
       return first === null || second === null ? (first ?? second) : { ...second, text: `${first.text}; ${second.text}` };
     },
     run: async () => {
@@ -113,7 +114,8 @@ function explainMissingAccess({ readOnlyReason, wall }: CommandContext): UsageEr
 }
 
 function explainFailure(result: CommandResult, { driver }: CommandContext, node: NodeId, isWrite: boolean): CommandResult {
-  const [failure, reason] = [failureOf(result), explainFailureAt(driver.status(), node, isWrite)];
+  const failure = failureOf(result);
+  const reason = explainFailureAt(driver.status(), node, isWrite);
   if (failure === null) return result;
   const { kind, outcome } = failure;
   if (outcome === 'unknown') {

@@ -27,19 +27,26 @@ export async function findStartOfLastEtcdKeys({ keysFrom, start, wanted }: EtcdL
     const points = listEtcdKeySearchPrefixes(low);
     // The search for the last etcd keys goes from the end of the list in growing steps: counting is cheaper the fewer keys are
     // left.
-    let [yes, no] = [-1, points.length];
+    let yes = -1;
+    let no = points.length;
     for (let step = 1; no > 0 && yes < 0; step *= 2) {
       const index = Math.max(0, no - step);
       const next = await keysFrom(points[index] ?? low);
       if (next.count < wanted) no = index;
-      else [yes, found] = [index, next];
+      else {
+        yes = index;
+        found = next;
+      }
     }
     if (yes < 0) break;
     while (no - yes > 1 && !isEnough(found)) {
       const middle = Math.floor((yes + no) / 2);
       const next = await keysFrom(points[middle] ?? low);
       if (next.count < wanted) no = middle;
-      else [yes, found] = [middle, next];
+      else {
+        yes = middle;
+        found = next;
+      }
     }
     low = points[yes] ?? low;
   }

@@ -38,12 +38,14 @@ export async function replayEtcdChanges(
   const verdict = Promise.withResolvers<boolean>();
   const seen: Effect = { newestPut: query.from - 1, growth: 0 };
   let expected: Promise<Partial<Effect>> | undefined;
-  let [events, reached] = [0, 0];
+  let events = 0;
+  let reached = 0;
   const watching = { deadlineMs, maxOutageMs: deadlineMs, needsLeader, signal, lastRevision: query.last };
   const silenceMs = SILENCE_MS['key' in query.keys ? 'key' : 'prefix'];
   const deletes = followDeletes(caller, query, watching, silenceMs);
   const judge = async (): Promise<void> => {
-    const [eventsBefore, isLate] = [events, performance.now() >= deadline];
+    const eventsBefore = events;
+    const isLate = performance.now() >= deadline;
     await deletes.settled;
     expected ??= readEffect(caller, query, { ...options, signal });
     const { newestPut = 0, growth = seen.growth } = await expected;

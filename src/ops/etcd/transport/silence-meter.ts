@@ -53,7 +53,8 @@ export class SilenceMeter<Request> implements StreamObserver<Request> {
 
   #check(): void {
     if (this.#isProbing) return;
-    [this.#isProbing, this.#isQuiet] = [true, true];
+    this.#isProbing = true;
+    this.#isQuiet = true;
     // A busy process runs its timers before it reads the bytes that have arrived in the meantime.
     if (this.#send === null) setImmediate(() => this.noteProbeResponse());
     else this.#send(this.#probe);

@@ -23,7 +23,8 @@ export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] 
 }
 
 function describe(action: ClientFaultAction, lostReplies: number | undefined): string {
-  const [clients, nodes] = [action.client === null ? 'clients' : `the client ${action.client}`, action.nodes.join(', ')];
+  const clients = action.client === null ? 'clients' : `the client ${action.client}`;
+  const nodes = action.nodes.join(', ');
   if (action.type === 'lose-reply' && lostReplies === action.count)
     return `The fault has lost ${formatCountWithNoun(lostReplies, 'reply', 'replies')} to ${clients}, and will lose no more.`;
   if (action.type === 'lose-reply') return `Writes of ${clients} on ${nodes} may commit without a reply.`;

@@ -242,7 +242,8 @@ function findRefusedCertificates(cluster: ClusterStatus, failed: readonly Failed
   const found = failed.filter((each) => hasRefusal(each, 'certificate'));
   return blameEnds(cluster, found).map(({ evidence, nodes }) => {
     const own = found.filter(({ from, to }) => nodes.includes(from) || nodes.includes(to));
-    const [holders, judges] = [[...new Set(own.map(({ from }) => from))], [...new Set(own.map(({ to }) => to))]];
+    const holders = [...new Set(own.map(({ from }) => from))];
+    const judges = [...new Set(own.map(({ to }) => to))];
     const text = `${list(judges)} ${judges.length === 1 ? 'gets' : 'get'} no acceptable client certificate from ${list(holders)}.`;
     const remedy = [
       { ...byHand('let it pass TLS through'), when: 'if a proxy between them ends TLS' },
@@ -321,15 +322,13 @@ function findUnknownTokens(
     return nodes.length === 0 ? [] : [{ ...finding, nodes, text, evidence, remedy }];
   };
   const own = failed.filter(({ cause, from }) => cause === 'token' && from === SELF);
-  const [nodes, evidence] = [
-    own.map(({ to }) => to),
-    [
-      ...describeAllAnswers(
-        cluster,
-        own.map(({ to }) => to),
-      ),
-      ...own.map(describe),
-    ],
+  const nodes = own.map(({ to }) => to);
+  const evidence = [
+    ...describeAllAnswers(
+      cluster,
+      own.map(({ to }) => to),
+    ),
+    ...own.map(describe),
   ];
   const refusingAdmin = cluster.nodes.map(({ id }) => id).filter((id) => audit?.errors.get(id) === 'UNAUTHENTICATED');
   // A token from --token-file may have either role.

@@ -12,7 +12,8 @@ export function findEmptyMembers(cluster: ClusterStatus): Finding | null {
   const waitsToJoin = reporting.some(({ id, status }) => status.configuration.learners.includes(id));
   const areKnown = silent.every((node) => needsStart(node) && node.unknown === undefined);
   if (isLocal(cluster) || !areEmpty || !waitsToJoin || !areKnown || silent.length >= reporting.length) return null;
-  const [ids, down] = [reporting.map(({ id }) => id), silent.map(({ id }) => id)];
+  const ids = reporting.map(({ id }) => id);
+  const down = silent.map(({ id }) => id);
   const clause = `no running node has data (${ids.join(', ')})`;
   const beginAgain = [
     { ...restoreLive(), when: 'if the data are lost' },

@@ -221,7 +221,8 @@ function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Findin
   const reports = cluster.nodes.flatMap((peer) => {
     const refused = reportOn(peer, id)?.refusedCopy;
     if (refused === undefined) return [];
-    const [copy, member] = [locate(refused.copy, refused.member), locate(refused.member, refused.copy)];
+    const copy = locate(refused.copy, refused.member);
+    const member = locate(refused.member, refused.copy);
     // An older disk in the same place is the member itself, which has gone back in time.
     return refused.kind === 'older' && copy === member ? [] : [{ peer: peer.id, ip: refused.copy.ip, copy, member }];
   });

@@ -17,7 +17,8 @@ export function findHungMajority(cluster: ClusterStatus): { readonly nodes: read
   if (hung.length === 0 || cluster.nodes.some(({ unknown }) => unknown !== undefined)) return null;
   const links = observeConnectivity(cluster);
   const nodes = hung.map(({ id }) => id).filter((id) => links.voters.includes(id));
-  const [count, quorum] = [links.voters.length, majority(links.voters.length)];
+  const count = links.voters.length;
+  const quorum = majority(links.voters.length);
   const left = maxVotersReachableByLeader(withoutNodes(links, nodes));
   if (left >= quorum || maxVotersReachableByLeader(links) < quorum) return null;
   // A node cannot tell a disk that hangs from one that is very slow or full.

@@ -32,7 +32,8 @@ function resendsOften({ status: { tcp } }: ReportingNode): boolean {
 const seesGaps = ({ status }: ReportingNode): boolean => (status.tcp?.outOfOrder ?? 0) >= MIN_LOST_SEGMENTS;
 
 function measureLink(one: ReportingNode, other: ReportingNode): LossyLink {
-  const [there, back] = [reportOn(one, other.id)?.pings, reportOn(other, one.id)?.pings];
+  const there = reportOn(one, other.id)?.pings;
+  const back = reportOn(other, one.id)?.pings;
   const pings = (there?.count ?? 0) + (back?.count ?? 0);
   const late = (there?.late ?? 0) + (back?.late ?? 0);
   const expected = pings * ((one.status.stalledShare ?? 0) + (other.status.stalledShare ?? 0));

@@ -33,7 +33,8 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   if (url === undefined || movesTo === undefined || links.some((link) => link.movesTo === undefined)) return null;
   // A relay reaches the node at its old address too.
   if (isReporting(node) && node.route === undefined && sameUrl(node.url, movesTo)) return null;
-  const [from, to] = [hostOf(url), hostOf(movesTo)];
+  const from = hostOf(url);
+  const to = hostOf(movesTo);
   const update =
     cluster.operatorDir === undefined
       ? 'correct listen and its entry under members in its node.json'

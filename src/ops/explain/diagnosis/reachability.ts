@@ -279,7 +279,8 @@ function findFailingDialer(
 }
 
 function findCut(blamed: Blamed, broken: readonly (readonly [string, string])[]): Cut {
-  const [senders, receivers] = [[...new Set(broken.map(([from]) => from))], [...new Set(broken.map(([, to]) => to))]];
+  const senders = [...new Set(broken.map(([from]) => from))];
+  const receivers = [...new Set(broken.map(([, to]) => to))];
   const isOneWay = senders.every((id) => !receivers.includes(id));
   return isOneWay ? { nodes: receivers, peers: senders, isOneWay } : { ...blamed, isOneWay };
 }

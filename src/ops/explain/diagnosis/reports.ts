@@ -70,7 +70,8 @@ export function isConnected(cluster: ClusterStatus, id: NodeId, peer: NodeId): b
 /** The state of the link from one running node to another. The sender knows its connection, the receiver what arrives. */
 export function observeLink(cluster: ClusterStatus, from: ObservedNode, to: ObservedNode): ObservedLinkState {
   if (isLocalEtcdMember(from) && isLocalEtcdMember(to)) return isBlocked(cluster, from.id, to.id) ? 'cut' : 'ok';
-  const [sent, received] = [reportOn(from, to.id), reportOn(to, from.id)];
+  const sent = reportOn(from, to.id);
+  const received = reportOn(to, from.id);
   if (sent?.connected === false) return 'lost';
   if (received?.silentMs !== undefined)
     return isPeerSilent(received) || isNewlyCut(cluster, from.id, to, received.silentMs) ? 'cut' : 'ok';

@@ -72,7 +72,8 @@ export function summarizeHealth(
     };
   }
   const line = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join(' ');
-  const [one, other] = [describeFinding(first), second?.severity === 'warn' ? describeFinding(second) : ''];
+  const one = describeFinding(first);
+  const other = second?.severity === 'warn' ? describeFinding(second) : '';
   return {
     severity: first.severity,
     texts: [line(one, other, margin.text), line(one, margin.text), line(first.text, margin.text), line(first.text, margin.short)],

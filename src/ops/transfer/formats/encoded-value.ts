@@ -22,7 +22,8 @@ interface Marker {
 /** Null if the field says nothing about an encoding. */
 function markerOf([name, content]: Field): Marker | null {
   if (typeof content === 'object' || name.length > MAX_NAME_LENGTH) return null;
-  const [word, label] = [String(content).trim().toLowerCase(), name.trim().toLowerCase()];
+  const word = String(content).trim().toLowerCase();
+  const label = name.trim().toLowerCase();
   const encoded = ENCODING_FIELD.exec(label)?.[1];
   if (encoded !== undefined)
     return TEXT_ENCODING.test(word) ? { encoding: word.replace(/^(?:base64url|b64)$/, 'base64'), subject: encoded } : null;

@@ -75,7 +75,8 @@ export const hintsAtHeader = (key: string, value: string): boolean =>
   isLabel(KEY_LABEL, key) || isLabel(VALUE_LABEL, value) || (CAPITALISED.test(key) && CAPITALISED.test(value));
 
 export function looksLikeHeader(key = '', value = ''): boolean {
-  const [left, right] = [key.trim(), value.trim()];
+  const left = key.trim();
+  const right = value.trim();
   // `required,Required` is a row of a translation table.
   if (left !== right && left === right.toLowerCase()) return false;
   return hasLabels([left, right]) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));

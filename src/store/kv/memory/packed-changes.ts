@@ -76,7 +76,8 @@ export class PackedChanges {
     const keySize = packTextSizeAndEncoding(key);
     const valueSize = packTextSizeAndEncoding(value);
     const formerSize = packTextSizeAndEncoding(former);
-    const [lease, formerLease] = [kv?.lease ?? 0, previous?.lease ?? 0];
+    const lease = kv?.lease ?? 0;
+    const formerLease = previous?.lease ?? 0;
     const leasesAt = TEXTS_AT + packedByteLength(keySize) + packedByteLength(valueSize) + packedByteLength(formerSize);
     const isLeased = lease !== 0 || formerLease !== 0;
     const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
@@ -134,7 +135,8 @@ export class PackedChanges {
       assert(previous !== null, 'what was deleted was there', () => at);
       return { type: 'delete', revision: at, origin, key, previous };
     }
-    const [createRevision, deletedAt] = [asRevision(number(CREATED_AT)), orNull(DELETED_AT)];
+    const createRevision = asRevision(number(CREATED_AT));
+    const deletedAt = orNull(DELETED_AT);
     return {
       type: 'put',
       revision: at,

@@ -175,7 +175,8 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     view.setFloat64(at + CREATE_AT, createRevision, true);
     view.setFloat64(at + MOD_AT, modRevision, true);
     view.setFloat64(at + VERSION_AT, version, true);
-    const [low, high] = [part.low(), part.high()];
+    const low = part.low();
+    const high = part.high();
     view.setInt32(at + LOW_AT, low, true);
     view.setInt32(at + HIGH_AT, high, true);
     this.#sum.plus(low, high);

@@ -31,7 +31,8 @@ export class SessionCipher {
   }
 
   #permute(id: number, rounds: readonly number[]): number {
-    let [left, right] = [Math.floor((id - 1) / HALF) % HALF, (id - 1) % HALF];
+    let left = Math.floor((id - 1) / HALF) % HALF;
+    let right = (id - 1) % HALF;
     for (const round of rounds) {
       const mask = createHmac('sha256', this.#secret).update(`session ${round} ${right}`).digest().readUInt32BE() % HALF;
       [left, right] = [right, left ^ mask];

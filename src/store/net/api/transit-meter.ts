@@ -99,7 +99,9 @@ export class TransitMeter {
   }
 
   #markIfDue(): void {
-    const [limit, units, end] = [this.#limitUnits, this.#units, this.#sentUnits];
+    const limit = this.#limitUnits;
+    const units = this.#units;
+    const end = this.#sentUnits;
     if (limit >= MAX_UNANSWERED_UNITS || units < limit / 2 || end - this.#markedUnits < limit / 4) return;
     const markedAt = this.#clock.now();
     const isSent = this.#sendMarker(() => {

@@ -196,7 +196,8 @@ const toBytes = (json: object): Buffer => Buffer.from(JSON.stringify(json));
 /** Joins `{HEAD}` and any number of `{"kvs":[ROWS]}` into one object. */
 function joinParts([head = Buffer.of(), ...slices]: readonly Buffer[]): Buffer {
   if (slices.length === 0) return head;
-  const [open, close] = ['{"kvs":[', ']}'];
+  const open = '{"kvs":[';
+  const close = ']}';
   const rows = slices.flatMap((slice, at) => [
     Buffer.from(at === 0 ? ',"kvs":[' : ','),
     slice.subarray(open.length, -close.length),

@@ -280,7 +280,8 @@ async function persist<Result>(clock: Clock, read: () => Promise<Result>, ended:
 
 /** The keys of a name by their age. */
 function queueOf(name: Buffer): etcd.RangeRequest {
-  const [key, range_end] = [Buffer.concat([name, Buffer.from('/')]), Buffer.concat([name, Buffer.from('0')])];
+  const key = Buffer.concat([name, Buffer.from('/')]);
+  const range_end = Buffer.concat([name, Buffer.from('0')]);
   return { ...RANGE, key, range_end, sort_target: 'CREATE', limit: 1 };
 }
 

@@ -42,7 +42,9 @@ export async function* splitObjects(chunks: AsyncIterable<Buffer>): AsyncIterabl
       }
       if (end === null) break;
       yield Buffer.from(text, 'latin1');
-      [text, isFirst, rest] = ['', false, rest.subarray(end)];
+      text = '';
+      isFirst = false;
+      rest = rest.subarray(end);
     }
     if (text.length > LIMITS.syntaxBytes) throw etcdError('tooLarge');
   }

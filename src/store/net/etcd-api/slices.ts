@@ -11,13 +11,15 @@ export async function mapSlices<Row, Part>(
   map: (slice: readonly Row[]) => Part,
 ): Promise<Part[]> {
   const parts: Part[] = [];
-  let [from, bytes] = [0, 0];
+  let from = 0;
+  let bytes = 0;
   for (const [at, row] of rows.entries()) {
     bytes += sizeOf(row);
     if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes) continue;
     const slice = rows.slice(from, at + 1);
     await pace(() => void parts.push(map(slice)));
-    [from, bytes] = [at + 1, 0];
+    from = at + 1;
+    bytes = 0;
   }
   return parts;
 }

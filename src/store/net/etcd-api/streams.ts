@@ -116,7 +116,8 @@ export class EtcdStreams {
     const { clock } = this.#parts;
     const isOpen = (): boolean => this.#streams.has(watches);
     // Timers run only for the streams that ask for progress, so that idle ones cost nothing.
-    let [isAnswering, isNotifying] = [false, false];
+    let isAnswering = false;
+    let isNotifying = false;
     const answerProgress = async (): Promise<void> => {
       isAnswering = true;
       for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS)) watches.answerProgress();

@@ -350,7 +350,8 @@ export class PeerTransport implements RaftTransport {
     if (!isReached(peer)) return;
     this.report();
     const { onLocated, ownUrls, self } = this.#options;
-    const [[own = ''], [theirs = '']] = [ownUrls?.() ?? [], peer.route?.urls ?? []];
+    const [own = ''] = ownUrls?.() ?? [];
+    const [theirs = ''] = peer.route?.urls ?? [];
     if (sameUrl(own, peer.route?.dialled ?? '')) onLocated?.(self, own);
     if (sameUrl(theirs, peer.link.openUrl ?? '')) onLocated?.(id, theirs);
     this.#options.onReached?.([...this.#peers.values()].filter(isReached).length);

@@ -54,7 +54,8 @@ export async function checkAccess(loaded: LoadedNodeConfig, existing: string): P
 
 /** The needs without which a start fails come first. */
 async function listNeeds(dataDir: string, existing: string): Promise<readonly Need[]> {
-  const [wal, snap] = [join(dataDir, 'wal'), join(dataDir, 'snap')];
+  const wal = join(dataDir, 'wal');
+  const snap = join(dataDir, 'snap');
   const segments = (await listNames(wal))
     .filter((name) => parseLogSegmentNumber(name) !== null)
     .sort()

@@ -74,7 +74,8 @@ export class NodeCredentials {
 /** An authority can still be replaced in steps, through a file that holds both the old and the new one. */
 function assertSameAuthority(old: TlsCredentials, fresh: TlsCredentials | null): void {
   if (fresh === null) throw new Error('tls is missing from node.json; turning it off needs a restart');
-  const [trusted, authorities] = [parseCertificates(old.ca), parseCertificates(fresh.ca)];
+  const trusted = parseCertificates(old.ca);
+  const authorities = parseCertificates(fresh.ca);
   if (!authorities.some(({ publicKey }) => trusted.some((each) => each.publicKey.equals(publicKey))))
     throw new Error("tls.caFile has none of the authorities that this node trusts; use this cluster's ca.crt");
   const chain = parseCertificates(fresh.cert);

@@ -36,7 +36,8 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     const stats = fstatSync(descriptor);
     // Docker creates a folder in place of a missing file that it is asked to mount.
     if (stats.isDirectory()) return refused(`${path} is a folder, not a file`);
-    const [mode, uid] = [accessBitsOf(stats), stats.uid];
+    const mode = accessBitsOf(stats);
+    const uid = stats.uid;
     const self = process.getuid?.() ?? uid;
     const isMounted = isOnReadOnlyMount(descriptor);
     if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');

@@ -61,7 +61,8 @@ export class NodeFaultInjector {
     const now = clock.wallTime();
     const mine = <T extends { readonly node: NodeId | '*'; readonly until: number | null }>(faults: readonly T[]): readonly T[] =>
       faults.filter(({ node, until }) => (node === '*' || node === self) && (until === null || until > now));
-    const [disks, clocks] = [mine(this.#plan.disks), mine(this.#plan.clocks)];
+    const disks = mine(this.#plan.disks);
+    const clocks = mine(this.#plan.clocks);
     this.#faultyDisk.set(disks);
     this.#faultyClock.set({
       rate: clocks.reduce((product, { rate }) => product * rate, 1),

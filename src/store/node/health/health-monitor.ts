@@ -74,14 +74,16 @@ export class HealthMonitor {
   }
 
   #recentTcp(): TcpCounters | undefined {
-    const [first, last] = [this.#samples.slice(-1 - TCP_WINDOW_MS / SAMPLE_MS)[0]?.tcp, this.#samples.at(-1)?.tcp];
+    const first = this.#samples.slice(-1 - TCP_WINDOW_MS / SAMPLE_MS)[0]?.tcp;
+    const last = this.#samples.at(-1)?.tcp;
     if (first == null || last == null) return undefined;
     const growthOf = (name: keyof TcpCounters): number => Math.max(0, last[name] - first[name]);
     return { sent: growthOf('sent'), resent: growthOf('resent'), outOfOrder: growthOf('outOfOrder') };
   }
 
   #scheduling(): ProcessHealth['scheduling'] {
-    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
+    const first = this.#samples[0];
+    const last = this.#samples.at(-1);
     if (first === undefined || last === undefined || first === last || !first.scheduled[0] || !last.scheduled[0])
       return undefined;
     const shareOf = (at: number): number =>
@@ -112,7 +114,8 @@ export class HealthMonitor {
 
 /** Null on systems without these counters. OutSegs leaves out the retransmissions. */
 function readTcpCounters(): TcpCounters | null {
-  const [tcp, extended] = [readCounters('net/snmp', 'Tcp:'), readCounters('net/netstat', 'TcpExt:')];
+  const tcp = readCounters('net/snmp', 'Tcp:');
+  const extended = readCounters('net/netstat', 'TcpExt:');
   const counters = { sent: tcp('OutSegs') + tcp('RetransSegs'), resent: tcp('RetransSegs'), outOfOrder: extended('TCPOFOQueue') };
   return Object.values(counters).some(Number.isNaN) ? null : counters;
 }

@@ -69,7 +69,8 @@ function limitLinesPerMinute(log: NodeLogger, now: () => number): NodeLogger {
       written.clear();
     }
     const key = `${level} ${message}`;
-    const [ofLevel, ofMessage] = [written.get(level) ?? 0, written.get(key) ?? 0];
+    const ofLevel = written.get(level) ?? 0;
+    const ofMessage = written.get(key) ?? 0;
     if (ofLevel >= MAX_LINES_PER_LEVEL || ofMessage >= MAX_LINES_PER_MESSAGE) {
       omitted += 1;
       return;

@@ -10,7 +10,8 @@ export function createTraceClock(): TraceClock {
   let origin = performance.timeOrigin;
   return {
     now: () => {
-      const [elapsed, wall] = [performance.now(), Date.now()];
+      const elapsed = performance.now();
+      const wall = Date.now();
       if (Math.abs(performance.timeOrigin + elapsed - wall) <= TOLERANCE_MS) origin = performance.timeOrigin;
       else if (Math.abs(origin + elapsed - wall) > TOLERANCE_MS) origin = wall - elapsed;
       return Math.round((origin + elapsed) * 1_000) / 1_000;

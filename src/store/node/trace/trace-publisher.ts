@@ -117,7 +117,8 @@ export class TracePublisher implements TraceSink, TraceService {
   #flush(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = null;
-    const [all, sampledOut] = [this.#waiting, this.#omitted];
+    const all = this.#waiting;
+    const sampledOut = this.#omitted;
     const hasGap = this.#hasGap;
     this.#hasGap = false;
     this.#waiting = [];

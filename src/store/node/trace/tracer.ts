@@ -82,7 +82,8 @@ export function traceMessage(message: RaftMessage, id?: number): TracedMessage {
     const value = params[name];
     if (isAppend && name === 'entries') {
       fields[name] = message.entries.length;
-      const [first, last] = [message.entries[0], message.entries.at(-1)];
+      const first = message.entries[0];
+      const last = message.entries.at(-1);
       if (first !== undefined && last !== undefined)
         Object.assign(fields, { firstEntryTerm: first.term, lastEntryTerm: last.term });
     } else if (isScalar(value) && !HIDDEN_FIELDS.has(name)) fields[name] = value;

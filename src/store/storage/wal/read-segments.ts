@@ -71,7 +71,8 @@ function positionOf(heads: readonly Head[], index: number): number {
 function segmentsBefore(heads: readonly Head[], from: number): readonly LogSegmentHighestIndex[] {
   const skipped: { segment: number; highest: LogIndex }[] = [];
   for (let at = 0; at < from; at += 1) {
-    const [head, next] = [heads[at], heads[at + 1]];
+    const head = heads[at];
+    const next = heads[at + 1];
     if (head?.header == null || next?.header == null || next.segment !== head.segment + 1) return [];
     skipped.push({ segment: head.segment, highest: next.header.last.index });
   }

@@ -104,7 +104,8 @@ describe('the list of keys', () => {
   });
 
   it('reaches the same key at any paging speed', async () => {
-    const [patient, hasty] = [new Bench(5_000), new Bench(5_000)];
+    const patient = new Bench(5_000);
+    const hasty = new Bench(5_000);
     await patient.press('4');
     await hasty.press('4');
     for (let i = 0; i < 40; i += 1) await patient.press('page-down');

@@ -8,7 +8,8 @@ it.each([
   ['n2 seems to be gone', 'soon', 'saw the connection close'],
   ['no word from n2 for 600 ms', 'timeout', 'election timeout expired'],
 ])('judges a slow election by its reason: %s', (reason, choice, text) => {
-  const [facts, term] = [new LessonFacts(fakeClusterStatus, () => 'n2'), asTerm(2)];
+  const facts = new LessonFacts(fakeClusterStatus, () => 'n2');
+  const term = asTerm(2);
   facts.addDone({ statement: 'kill $first', lines: [], from: 0, to: 900 });
   facts.addEvent(fakeEvent(1, '', { time: 1_000, raft: { type: 'election', term, preVote: true, reason } }));
   facts.addEvent(

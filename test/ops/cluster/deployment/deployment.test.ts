@@ -130,7 +130,8 @@ it.each([
 
 it('keeps the pod template through changes of the members and tokens, while the budget follows the voters', async () => {
   await init('--for kubernetes --namespace shop --nodes 2');
-  const [template, budgets] = [podTemplate(), [budget()]];
+  const template = podTemplate();
+  const budgets = [budget()];
   await cli('token add billing --read a --cluster', at(''));
   for (const members of [pods(0, 1, 2), pods(0, 1, 2, 3, 4)]) {
     expect(await changeMembers(...members)).toEqual([]);
@@ -192,7 +193,8 @@ it('warns if sync changes the services of running nodes, but not of a new or rem
 });
 
 it('advises Compose lines for member changes that touch no other running service', () => {
-  const [compose, n4] = [{ platform: 'compose' } as const, { id: 'n4', host: 'n4', port: 7004 }];
+  const compose = { platform: 'compose' } as const;
+  const n4 = { id: 'n4', host: 'n4', port: 7004 };
   expect(applyCommands(compose, 'dev', [n4])).toEqual(['(cd dev && docker compose up --detach n4)']);
   expect(retireCommand(compose, '/cluster', n4)).toBe('docker compose up --detach --no-recreate --remove-orphans');
 });

@@ -33,7 +33,9 @@ it('keeps the latest ended faults for other processes, and adds nothing to the l
 });
 
 it('finds the ended faults of a recording in its frames, also beyond a key frame', () => {
-  const [written, read, status] = [new ClusterRecording(), new ClusterRecording(), fakeClusterStatus(3)];
+  const written = new ClusterRecording();
+  const read = new ClusterRecording();
+  const status = fakeClusterStatus(3);
   written.append({ ...status, faults: [fakeFault(1, 'pause n2')] }, [], 0, 0);
   written.append(status, [fakeEvent(1, 'stall n1 2000ms', { kind: 'fault', time: 1 })], 1, 1);
   for (let time = 2; time < 100; time += 1) written.append(status, [fakeEvent(time, 'a note')], time, time);

@@ -129,7 +129,9 @@ describe('a log of entries', () => {
     await fc.assert(
       fc.asyncProperty(fc.integer(), fc.integer({ min: 20, max: 150 }), async (seed, steps) => {
         const random = createSeededRandom(seed);
-        const [disk, log, world] = [new CrashableMemoryDisk(random.fork('order')), new MemoryLog(), new LogWorld()];
+        const disk = new CrashableMemoryDisk(random.fork('order'));
+        const log = new MemoryLog();
+        const world = new LogWorld();
         disk.crashAt = steps;
         live(disk, log, world, random);
         const after = (await replayDiskOperations(log.records)).afterPowerLoss(random);

@@ -33,7 +33,8 @@ function fakeHost() {
 
 it("ends a console's pause of a node that was resumed from outside, and leaves that of a script", async () => {
   const { host, states, commands } = fakeHost();
-  const [attached, script] = [new FaultController(host, 'console'), new FaultController(host, 'cli')];
+  const attached = new FaultController(host, 'console');
+  const script = new FaultController(host, 'cli');
   await attached.set({ type: 'pause', nodes: [n1, n2], forMs: null });
   await script.set({ type: 'pause', nodes: [n3], forMs: null });
   states.set(n1, 'up').set(n3, 'up');

@@ -16,10 +16,12 @@ it('lets the event loop run while it decodes and replays a long log', async () =
   );
   writeFileSync(clusterFilePaths.operations(dir, 'n1'), Buffer.concat(log.flat()));
   const steps = [vi.spyOn(JSON, 'parse'), vi.spyOn(CrashableMemoryDisk.prototype, 'run')];
-  let [total, mostInOneTurn] = [0, 0];
+  let total = 0;
+  let mostInOneTurn = 0;
   let turn = setImmediate(function count() {
     const done = steps.reduce((sum, { mock }) => sum + mock.calls.length, 0);
-    [total, mostInOneTurn] = [done, Math.max(mostInOneTurn, done - total)];
+    mostInOneTurn = Math.max(mostInOneTurn, done - total);
+    total = done;
     turn = setImmediate(count);
   });
   onTestFinished(() => {

@@ -12,7 +12,9 @@ import {
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 // The bug: on a machine without processor time to spare, `start` gave up after 15 s although its nodes made progress.
 describe('a deadline that moves with progress', () => {
@@ -90,10 +92,12 @@ describe('the first candidate of a fresh start', () => {
     }) as unknown as MemberStatus;
 
   it('is the one whose log the others must accept, once it can reach them', () => {
-    const [one, other] = [follower('n1', 2, 9, 2), follower('n2', 3, 4, 2)];
+    const one = follower('n1', 2, 9, 2);
+    const other = follower('n2', 3, 4, 2);
     expect(findBestElectionCandidate([one, other], 3)).toBe('n2');
     expect(findBestElectionCandidate([one, { ...other, repairing: true }], 3)).toBe('n1');
-    const [behind, ahead] = [other, { ...other, id: n3, appliedIndex: asLogIndex(other.appliedIndex + 1) }];
+    const behind = other;
+    const ahead = { ...other, id: n3, appliedIndex: asLogIndex(other.appliedIndex + 1) };
     expect([findBestElectionCandidate([behind, ahead], 3), findBestElectionCandidate([ahead, behind], 3)]).toEqual(['n3', 'n3']);
     expect(findBestElectionCandidate([one, follower('n2', 2, 9, 0)], 3)).toBe('n1');
     expect(findBestElectionCandidate([one, follower('n2', 3, 4, 0)], 3)).toBeNull();

@@ -86,7 +86,8 @@ describe('the process of a node', () => {
 
   // `ps` tells whole seconds.
   it.runIf(HAS_PROC)('differs from every other process by when it started', async () => {
-    const [one, other] = [await stand(''), await stand('')];
+    const one = await stand('');
+    const other = await stand('');
     const [first, second] = await Promise.all([inspectOsProcess(one.pid), inspectOsProcess(other.pid)]);
     expect(first?.started).not.toBe(second?.started);
     expect((await inspectOsProcess(one.pid))?.started).toBe(first?.started);
@@ -241,7 +242,8 @@ describe('the line that tells why a node ended', () => {
 });
 
 it('finds processes with ps as well, with an argument for each column as the BSDs want it', needs('ps'), async () => {
-  const [first, second] = [await inspectOsProcessWithPs(process.pid), await inspectOsProcessWithPs(process.pid)];
+  const first = await inspectOsProcessWithPs(process.pid);
+  const second = await inspectOsProcessWithPs(process.pid);
   expect(first).toMatchObject({ state: 'running', started: expect.stringMatching(/^\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}$/) });
   expect(second?.started).toBe(first?.started);
   expect(await inspectOsProcessWithPs(2 ** 22 + 1)).toBeNull();

@@ -9,7 +9,9 @@ import { PeerProxy } from '../../../../src/ops/cluster/proxy/peer-proxy.ts';
 import type { LinkFault } from '../../../../src/store/fault/plan.ts';
 import { createLinkFault } from '../../../../src/store/fault/presets.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 const CUT = { drop: 1 };
 const FROM_N2 = { 'x-peerurls': 'http://127.0.0.1:2' };
 
@@ -79,7 +81,8 @@ it.each([
 });
 
 it('finds the sender of a call by its process, and assumes the worst if it finds none', async () => {
-  const [known, unknown] = [await startProxy(), await startProxy(null)];
+  const known = await startProxy();
+  const unknown = await startProxy(null);
   for (const { set } of [known, unknown]) set(createLinkFault(N3, N1, CUT));
   expect([await works(known.call()), await works(unknown.call()), await works(unknown.post())]).toEqual([true, false, true]);
 });

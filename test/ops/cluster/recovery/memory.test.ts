@@ -16,7 +16,8 @@ import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-f
 import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
-const [LIFE, OTHER_LIFE] = ['a'.repeat(16), 'b'.repeat(16)];
+const LIFE = 'a'.repeat(16);
+const OTHER_LIFE = 'b'.repeat(16);
 
 let dir = '';
 beforeEach(() => {
@@ -83,7 +84,9 @@ describe('saved memory', () => {
 
   it('is used whole or not at all', async () => {
     await writeNode(data('n1'), 'n1', [1]);
-    const [cut, replaced, whole] = [save('n1', [1, 1, 1, 1]), save('n2', [1, 1, 1]), save('n3', [1, 1])];
+    const cut = save('n1', [1, 1, 1, 1]);
+    const replaced = save('n2', [1, 1, 1]);
+    const whole = save('n3', [1, 1]);
     writeFileSync(cut.file, readFileSync(cut.file).subarray(0, -1));
     save('n2', [1, 1, 1], 70_000);
     expect(await recover(cut, replaced, whole)).toEqual(['memory of n3', 2, 'damaged-memory', 'damaged-memory']);

@@ -22,7 +22,8 @@ async function openSingleNode() {
 it('holds the writes of programs and of commands until it is released, and keeps the active faults', async () => {
   const { cluster, operator } = await openSingleNode();
   await cluster.run('fault lose-reply client:deaf --share 1');
-  const [program, deaf] = [await cluster.client(), await cluster.client({ clientName: 'deaf' })];
+  const program = await cluster.client();
+  const deaf = await cluster.client({ clientName: 'deaf' });
   const isAcknowledged = (client: typeof operator) => client.put('key', 'v', { deadlineMs: 200 }).then(Boolean, () => false);
 
   const hold = new WriteHold(operator, cluster.dir);

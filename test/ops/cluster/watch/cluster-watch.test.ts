@@ -11,7 +11,8 @@ import { ClusterStatusStore } from '../../../../src/ops/cluster/watch/status-sto
 import type { MemberStatus, NodeEvent } from '../../../../src/store/replica/status.ts';
 import { fakeStatus } from '../../../support/fake-status.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 /** A watch of two nodes whose events are spoken by hand. */
 function watchTwo(foreign = new Set<string>(), dir: string | null = null) {

@@ -3,7 +3,8 @@ import { asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { EventFormatter } from '../../../../src/ops/cluster/watch/event-formatter.ts';
 
 it('names the term that a node has led, and does not call a new term leaderless', () => {
-  const [words, node] = [new EventFormatter(), asNodeId('n1')];
+  const words = new EventFormatter();
+  const node = asNodeId('n1');
   const learn = (term: number): string | undefined =>
     words.describe(
       node,

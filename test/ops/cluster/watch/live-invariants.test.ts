@@ -21,7 +21,9 @@ import { fakeStatus } from '../../../support/fake-status.ts';
 import { searchSize } from '../../../support/search-size.ts';
 import { simCluster } from '../../../support/sim-cluster.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 
 beforeEach(() => {
   vi.useFakeTimers();

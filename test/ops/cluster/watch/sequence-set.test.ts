@@ -7,7 +7,8 @@ const number = fc.integer({ min: 0, max: 12 });
 it('has what a set has, whatever the order', () => {
   fc.assert(
     fc.property(number, fc.array(number, { maxLength: 16 }), (only, numbers) => {
-      const [sequence, set] = [new SequenceSet(only), new Set([only])];
+      const sequence = new SequenceSet(only);
+      const set = new Set([only]);
       for (const each of numbers) {
         expect(sequence.add(each)).toBe(!set.has(each));
         set.add(each);

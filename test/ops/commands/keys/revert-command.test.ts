@@ -24,7 +24,8 @@ async function openShell() {
 it('brings a prefix back to a revision, and only lists the changes when it is read-only', async () => {
   const { type, stored } = await openShell();
   await type("txn 'put a/1 new' 'del a/2' 'put a/3 new' 'put b new'");
-  const [line, readOnly] = ['revert --prefix a/ --to 2', { readOnlyReason: 'Read-only.' }];
+  const line = 'revert --prefix a/ --to 2';
+  const readOnly = { readOnlyReason: 'Read-only.' };
   expect((await type(line, readOnly)).text).toContain('Read-only');
   expect((await type(`${line} --dry-run`, readOnly)).json).toMatchObject({
     done: 0,

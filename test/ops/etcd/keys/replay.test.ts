@@ -38,7 +38,8 @@ async function replay(
     server.close().closeAllConnections();
   });
   const revisions: number[] = [];
-  const [caller, query] = [new EtcdCaller(transport, []), { keys: { key: 'k' }, from: 1, last: 9 }];
+  const caller = new EtcdCaller(transport, []);
+  const query = { keys: { key: 'k' }, from: 1, last: 9 };
   await caller.call('Status', {});
   const isComplete = await replayEtcdChanges(caller, query, { deadlineMs }, ({ revision }) => revisions.push(revision));
   return { isComplete, revisions };

@@ -140,10 +140,8 @@ describe('the cause of a failed connection', () => {
   });
 
   it('is a copy if peers refuse one, with both addresses', () => {
-    const [copy, member] = [
-      { url: 'wss://host3:7000/', ip: '10.0.0.9' },
-      { url: 'wss://host3:7000/', ip: '10.0.0.3' },
-    ];
+    const copy = { url: 'wss://host3:7000/', ip: '10.0.0.9' };
+    const member = { url: 'wss://host3:7000/', ip: '10.0.0.3' };
     expect(examine(withLinksToN3(remote, { refusedCopy: { kind: 'second', copy, member } }))).toMatchObject([
       {
         kind: 'copy',

@@ -13,7 +13,8 @@ import { judgeStop } from '../../../../src/ops/explain/can-stop.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
-const [OLD, NEW] = ['a'.repeat(16), 'b'.repeat(16)];
+const OLD = 'a'.repeat(16);
+const NEW = 'b'.repeat(16);
 
 function clusterWith(lives: readonly (string | undefined)[], expectedLife?: string): ClusterStatus {
   const remote = { ...fakeClusterStatus(3), dir: null, operatorDir: './prod', ...(expectedLife && { expectedLife }) };

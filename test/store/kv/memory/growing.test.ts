@@ -7,7 +7,8 @@ const MAX_STEP = 2 ** 21;
 
 describe('memory that grows', () => {
   it('keeps what is in it and is zero beyond, from small to large', () => {
-    const [sevens, zeros] = [Buffer.alloc(MOST, 7), Buffer.alloc(MAX_STEP)];
+    const sevens = Buffer.alloc(MOST, 7);
+    const zeros = Buffer.alloc(MAX_STEP);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: MAX_STEP }), { minLength: 1, maxLength: 6 }), (steps) => {
         let memory: ArrayBufferLike = new ArrayBuffer(8);

@@ -52,8 +52,10 @@ describe('packed values', () => {
   it('come back from the bytes that a snapshot takes of them', () => {
     fc.assert(
       fc.property(kv, fc.nat({ max: 9 }), (payload, slot) => {
-        const [one, other] = [new StateHashSum(), new StateHashSum()];
-        const [from, to] = [new PackedValues(one), new PackedValues(other)];
+        const one = new StateHashSum();
+        const other = new StateHashSum();
+        const from = new PackedValues(one);
+        const to = new PackedValues(other);
         from.set(3, payload);
         const { bytes, ...record } = from.record(3);
         to.restore(slot, payload.key, { ...record, keyAt: null }, createMemoryPageFromBuffer(bytes));

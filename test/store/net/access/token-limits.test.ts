@@ -59,7 +59,8 @@ describe('a limited token', { timeout: 60_000 }, () => {
   });
 
   it('is refused every method that declares nothing', async () => {
-    const [{ call }, etcd] = [await connect('app'), etcdOf('app')];
+    const { call } = await connect('app');
+    const etcd = etcdOf('app');
     const served = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((name) => /client|admin/.test(RPC_METHODS[name].role));
     const undeclared = served.filter((name) => !(name in RPC_NEEDS));
     expect(undeclared).toEqual(
@@ -102,14 +103,17 @@ describe('a limited token', { timeout: 60_000 }, () => {
   });
 
   it("keeps its session on every node, and cannot enter another client's", async () => {
-    const [first, second] = [await connect('app', nodes.urlOf(0)), await connect('app')];
+    const first = await connect('app', nodes.urlOf(0));
+    const second = await connect('app');
     const write = { key: 'app/once', expect: null, value: '1', sequence: 1, ...(await first.call('session.open')) };
     for (const { call } of [first, second]) expect(await call('kv.cas', write)).toMatchObject({ swapped: true });
     await expect(first.call('kv.cas', { ...write, session: other.session })).rejects.toMatchObject({ kind: 'SESSION_EXPIRED' });
   });
 
   it('uses its own leases on both ports, and leaves those of others alone', async () => {
-    const [{ call }, full, etcd] = [await connect('app'), await connect('client'), etcdOf('app', 0)];
+    const { call } = await connect('app');
+    const full = await connect('client');
+    const etcd = etcdOf('app', 0);
     const empty = { lease: (await full.call('lease.grant', { ttlMs: 60_000 })).lease };
     await expect(call('lease.revoke', empty)).rejects.toMatchObject(FORBIDDEN);
     await expect(call('kv.put', { key: 'app/l', value: '', ...empty })).rejects.toMatchObject(FORBIDDEN);
@@ -132,7 +136,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
       endpoints: [0, 1].map((at) => ({ id: `n${at}`, url: nodes.urlOf(at) })),
       token: tokenOf('app'),
     });
-    const [locks, etcd, options] = [new Locks(kv), etcdOf('app'), { deadlineMs: 10_000 }];
+    const locks = new Locks(kv);
+    const etcd = etcdOf('app');
+    const options = { deadlineMs: 10_000 };
     try {
       const { key } = await etcd.call('Lock', { name: bytes('app/job') });
       expect(await locks.tryAcquire('app/job', '', options)).toBeNull();
@@ -181,7 +187,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
   });
 
   it.each([0, 1])('neither sees nor changes other keys in random calls to node %i', async (at) => {
-    const [app, full, etcd] = [await connect('app', nodes.urlOf(at)), await connect('client'), etcdOf('app', at)];
+    const app = await connect('app', nodes.urlOf(at));
+    const full = await connect('client');
+    const etcd = etcdOf('app', at);
     const readOthers = async () => (await full.call('kv.range')).kvs.filter(({ key }) => !/^app\/|^b[é\udcc3]/.test(key));
     const before = await readOthers();
     const draw = createCalls(Number(process.env['PROPERTY_SEED'] ?? 1) + at);
@@ -251,7 +259,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
   });
 
   it('loses its connections and watches when its rules change', async () => {
-    const [app, reader, watch] = [await connect('app'), await connect('reader'), etcdOf('app').stream('Watch')];
+    const app = await connect('app');
+    const reader = await connect('reader');
+    const watch = etcdOf('app').stream('Watch');
     watch.send({ create_request: { key: bytes('cfg/1') } });
     expect(await watch.next()).toMatchObject({ created: true, canceled: false });
     nodes.write('limited.token', `\n${TOKENS.replace('read cfg/', 'reed cfg/')}`);

@@ -5,7 +5,9 @@ import { ForwardWindow } from '../../../../src/store/net/api/forward-window.ts';
 
 const LARGE = 300_000;
 const RESPONSE_MS = 3_000;
-const [bulk, other, third] = [{}, {}, {}];
+const bulk = {};
+const other = {};
+const third = {};
 
 let window: ForwardWindow;
 let events: string[];

@@ -40,7 +40,8 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
     onTestFinished(async () => void (await Promise.all([follower.stop(), leader.stop()])));
     const { service } = leader;
     follower.service.known = service.known;
-    const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const arrived = Promise.withResolvers<void>();
+    const released = Promise.withResolvers<void>();
     service.intercept = async () => {
       if (service.proposed.length === FIRST.length) {
         service.intercept = null;

@@ -46,7 +46,8 @@ describe('the methods of leases', () => {
   });
 
   it('are answered by the leader, whichever node is asked', async () => {
-    const [leader, follower] = [await start('n1'), await start('n2')];
+    const leader = await start('n1');
+    const follower = await start('n2');
     follower.service.known = { id: asNodeId('n1'), url: leader.url };
     const lease = grant(leader, ['b', 'a']);
     leader.service.leaseAgeMs = 5_000;
@@ -67,7 +68,9 @@ describe('the methods of leases', () => {
 
   it('list leases in pages, and as many keys as fit', async () => {
     const node = await start();
-    const [first, second, third] = [grant(node, ['a']), grant(node), grant(node)];
+    const first = grant(node, ['a']);
+    const second = grant(node);
+    const third = grant(node);
     const client = await node.client();
     expect(await client.request('lease.list', { limit: 2 })).toMatchObject({
       leases: [{ lease: first }, { lease: second }],

@@ -40,7 +40,9 @@ describe('the read pacer', () => {
     vi.useFakeTimers();
     const clock = new CountingClock();
     const { run } = new ReadPacer(clock);
-    const [slow, closed, stuck] = [connection(2 ** 21), connection(2 ** 21), connection(2 ** 21)];
+    const slow = connection(2 ** 21);
+    const closed = connection(2 ** 21);
+    const stuck = connection(2 ** 21);
     const answer = vi.fn(() => 1);
     const reads = Promise.allSettled([slow, closed, stuck, connection()].map((each) => run(each, answer)));
     vi.advanceTimersByTime(100);

@@ -399,7 +399,9 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World();
     const watches = new WatchRegistry(world, realClock);
-    const [ours, older, full] = [new Connection(), new Connection(), new Connection()];
+    const ours = new Connection();
+    const older = new Connection();
+    const full = new Connection();
     ours.sharesNotices = full.sharesNotices = true;
     full.bufferedBytes = LIMITS.fullConnectionBytes + 1;
     for (const connection of [ours, older, full])
@@ -422,7 +424,8 @@ describe('a watch', () => {
     vi.useFakeTimers();
     const world = new World();
     const watches = new WatchRegistry(world, realClock);
-    const [ours, older] = [new Connection(), new Connection()];
+    const ours = new Connection();
+    const older = new Connection();
     ours.sharesNotices = true;
     world.put('k');
     const same = { key: 'k' };
@@ -498,7 +501,8 @@ describe('a watch', () => {
 
   it('continues after a snapshot that has skipped revisions, if they have not changed its range', () => {
     vi.useFakeTimers();
-    const [behind, leader] = [new World(2), new World(2)];
+    const behind = new World(2);
+    const leader = new World(2);
     const connection = new Connection();
     const watches = new WatchRegistry(behind, realClock);
     for (const prefix of ['quiet', 'brief']) watches.open(connection, { prefix });

@@ -70,7 +70,9 @@ describe('a delay', () => {
 describe('a cut', () => {
   it('closes at its end only the connections that have lost a message', () => {
     const { connect, set } = node();
-    const [busy, idle, other] = [connect(), connect(), connect('other')];
+    const busy = connect();
+    const idle = connect();
+    const other = connect('other');
     set(CUT);
     busy.send(1);
     other.send(1);

@@ -82,7 +82,9 @@ function follow(call: Promise<unknown>): { state: string } {
 
 describe.each(Object.entries(PORTS))('%s', (port, open) => {
   it('loses one reply in the cluster, at the follower that forwarded the write', async () => {
-    const [viaLeader, viaFollower, other] = [await open(0, 'web'), await open(1, 'web'), await open(1, 'other')];
+    const viaLeader = await open(0, 'web');
+    const viaFollower = await open(1, 'web');
+    const other = await open(1, 'other');
     await inject('web', { effect: 'lose-reply', share: 1, count: 1 });
     await other(`${port}/other`);
     const lost = follow(viaFollower(`${port}/lost`));
@@ -96,7 +98,8 @@ describe.each(Object.entries(PORTS))('%s', (port, open) => {
   });
 
   it('loses the reply to the n-th write under a prefix, counted on all nodes together', async () => {
-    const [viaLeader, viaFollower] = [await open(0, 'web'), await open(1, 'web')];
+    const viaLeader = await open(0, 'web');
+    const viaFollower = await open(1, 'web');
     await inject('web', { effect: 'lose-reply', share: 1, count: 1, method: 'put', prefix: 'orders/', nth: 2 });
     await viaLeader('orders/1');
     await viaLeader('stock/1');
@@ -161,10 +164,8 @@ it('tells two names apart on one HTTP connection', async () => {
 });
 
 it('exempts a connection only if it shows the admin token', async () => {
-  const [operator, pretender] = [
-    await connect(1, { [OPERATOR_HEADER]: tokenOf('admin') }),
-    await connect(1, { [OPERATOR_HEADER]: tokenOf('client') }),
-  ];
+  const operator = await connect(1, { [OPERATOR_HEADER]: tokenOf('admin') });
+  const pretender = await connect(1, { [OPERATOR_HEADER]: tokenOf('client') });
   await inject(null, { effect: 'cut', direction: 'requests' });
   // The follower's own connection to the leader has the client token too.
   await operator.request('kv.put', { key: 'operator', value: '' });
@@ -202,7 +203,8 @@ it('delays the events of watches in order, and ends a watch that has lost one', 
 });
 
 it('lists a client of both ports at the node that it calls, and names its writes', async () => {
-  const [socket, etcd] = [await connect(1, { [CLIENT_NAME_HEADER]: 'shop' }), grpc(1, 'shop')];
+  const socket = await connect(1, { [CLIENT_NAME_HEADER]: 'shop' });
+  const etcd = grpc(1, 'shop');
   await socket.request('kv.watch', { key: 'k' });
   await socket.request('lease.grant', { ttlMs: 600_000 });
   await expect(socket.request('kv.get', {})).rejects.toThrow();

@@ -76,7 +76,8 @@ describe('a follower', () => {
 
   it('without a leader serves serializable reads, and ends only the streams that need one', async () => {
     await using nodes = await new EtcdNodes().start(2, {}, { electionMs: 1_000 });
-    const [plain, strict] = [nodes.client(1), nodes.client(1, { token: tokenOf('client'), hasleader: 'true' })];
+    const plain = nodes.client(1);
+    const strict = nodes.client(1, { token: tokenOf('client'), hasleader: 'true' });
     await plain.call('Put', { key: bytes('k') });
     const watches = [plain.stream('Watch'), strict.stream('Watch')] as const;
     for (const watch of watches) watch.send({ create_request: ALL });

@@ -40,7 +40,8 @@ describe('a leader that no majority confirms', () => {
 describe('a follower that gets its entries late', () => {
   it('waits for them before it answers a read, and before it acknowledges its own write', async () => {
     await using nodes = await new EtcdNodes().start(3, {}, FAULTS);
-    const [leader, follower] = [nodes.client(0), nodes.client(2)];
+    const leader = nodes.client(0);
+    const follower = nodes.client(2);
     await follower.call('Put', KEY);
     await disturb(nodes, 'n2', { delayMs: [200, 200], only: 'append' });
     await leader.call('Put', { ...KEY, value: bytes('1') });
@@ -53,7 +54,8 @@ describe('a follower that gets its entries late', () => {
 describe('a follower whose link from the leader is cut', () => {
   it('forwards calls of both protocols, and gets neither results nor refusals', async () => {
     await using nodes = await new EtcdNodes().start(3, {}, { ...FAULTS, electionMs: 8_000 });
-    const [leader, follower] = [nodes.client(0), nodes.client(2)];
+    const leader = nodes.client(0);
+    const follower = nodes.client(2);
     await follower.call('Put', KEY);
     const links = [createLinkFault(asNodeId('n0'), asNodeId('n2'), { drop: 1 })];
     for (const at of [0, 2]) await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });

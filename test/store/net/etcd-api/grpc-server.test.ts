@@ -255,7 +255,9 @@ describe('at a limit of node.json', () => {
 
   it('a client is told so at once and served when there is room, and an admin is served anyway', async () => {
     await using nodes = await new EtcdNodes().start(1, {}, { maxConnections: 1 });
-    const [first, second, admin] = [nodes.client(), nodes.client(), nodes.client(0, { token: tokenOf('admin') })];
+    const first = nodes.client();
+    const second = nodes.client();
+    const admin = nodes.client(0, { token: tokenOf('admin') });
     await expect.poll(() => first.call('Put', KEY)).toHaveProperty('header');
     await expect(second.call('Put', KEY)).rejects.toMatchObject(refusal('limit of 1 connection (maxConnections'));
     await admin.call('Put', KEY);

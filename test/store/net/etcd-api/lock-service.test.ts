@@ -60,7 +60,8 @@ for (const [way, take] of Object.entries({ ...SERVICES, "Go's package": takeAsGo
 
 describe.each(Object.entries(SERVICES))('an abandoned call of %s', (name, take) => {
   it('leaves the key to the call that has repeated it', async () => {
-    const [holder, lease] = [await grant(), await grant()];
+    const holder = await grant();
+    const lease = await grant();
     const abandoned = new AbortController();
     await take(name, holder);
     take(name, lease, abandoned.signal).catch(() => {});
@@ -80,7 +81,8 @@ it.each([
   ['Campaign', 'election: not leader'],
 ] as const)('refuses a call of %s whose lease was revoked while it waited', async (method, message) => {
   const name = `revoked${method}`;
-  const [holder, lease] = [await grant(), await grant()];
+  const holder = await grant();
+  const lease = await grant();
   await SERVICES[method](name, holder);
   const outcome = SERVICES[method](name, lease).then(() => 'granted', String);
   await expect.poll(async () => (await etcd.call('Range', queueOf(name))).kvs, SOON).toHaveLength(2);

@@ -62,7 +62,8 @@ describe('the login', () => {
   });
 
   it("is a certificate of the port's authority, which names its role", async () => {
-    const [authority, foreign] = [await createCertificateAuthority('test'), await createCertificateAuthority('test')];
+    const authority = await createCertificateAuthority('test');
+    const foreign = await createCertificateAuthority('test');
     const node = await issueNodeCertificate(authority, 'n0', '127.0.0.1');
     await using nodes = new EtcdNodes();
     for (const [name, pem] of Object.entries({ ca: authority.certificate, crt: node.certificate, key: node.key }))

@@ -72,7 +72,8 @@ describe('a node that stops', () => {
 
   it('ends its streams, and its waiters keep their places for another node', async () => {
     await using nodes = await new EtcdNodes().start(3);
-    const [stopping, other] = [nodes.client(0), nodes.client(1)];
+    const stopping = nodes.client(0);
+    const other = nodes.client(1);
     const name = bytes('lock');
     for (const ID of [1, 2, 3]) await other.call('LeaseGrant', { ID, TTL: 600 });
     const held = await other.call('Lock', { name, lease: 1 });

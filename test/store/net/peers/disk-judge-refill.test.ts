@@ -5,7 +5,8 @@ import type { DiskClaim, DiskReport } from '../../../../src/store/net/peers/disk
 import { PeerDisks } from '../../../../src/store/net/peers/peer-disks.ts';
 import { asRelease040, claimOf, type Facts } from './claims.ts';
 
-const [N2, N3] = [asNodeId('n2'), asNodeId('n3')];
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 const NOW = { term: 5, index: 50 };
 const EARLIER = { term: 4, index: 40 };
 

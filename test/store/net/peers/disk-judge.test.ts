@@ -17,7 +17,8 @@ import { applicantOf, asRelease040, claimOf, type Facts, HERE, run, THERE } from
 
 /** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
 const KNOWN: KnownDisk = { ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }), formerDisks: ['Z'] };
-const [FIRST, SECOND] = [run(1, 0, 0), run(2, 3, 10)];
+const FIRST = run(1, 0, 0);
+const SECOND = run(2, 3, 10);
 const HALF_FILLED: Facts = { disk: 'B', runs: [FIRST], last: { term: 3, index: 2 } };
 
 it.each<[string, Facts, string]>([
@@ -148,7 +149,9 @@ class Member {
     this.#disk += '+';
     this.#runs = [FIRST];
     this.#state = 'empty';
-    [this.#term, this.#index, this.#commit] = [0, 0, 0];
+    this.#term = 0;
+    this.#index = 0;
+    this.#commit = 0;
   }
 
   get claim() {

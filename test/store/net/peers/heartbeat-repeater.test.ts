@@ -5,7 +5,9 @@ import type { AppendReply, AppendRequest, RaftMessage } from '../../../../src/st
 
 type Status = ReturnType<HeartbeatRepeaterOptions['status']>;
 
-const [from, to, term] = [asNodeId('n1'), asNodeId('n2'), asTerm(2)];
+const from = asNodeId('n1');
+const to = asNodeId('n2');
+const term = asTerm(2);
 const previous = { index: asLogIndex(7), term };
 const entries = [{ index: asLogIndex(8), term, time: asWallClockTime(0), kind: 'command', data: 'o' }] as const;
 const REQUEST: AppendRequest = { type: 'append-request', from, to, term, previous, entries, commit: asLogIndex(7), readRound: 3 };

@@ -20,7 +20,8 @@ it.each([
   ['a term that lasted longer', logOf([1, 1, 1]), true],
   ['the same terms, written at another time', logOf([1, 1, 2, 2], 0, 7), true],
 ])('compares a history with %s', (_, log, isConflict) => {
-  const [own, other] = [extend([], logOf([1, 1, 2, 2])), extend([], log)];
+  const own = extend([], logOf([1, 1, 2, 2]));
+  const other = extend([], log);
   expect([areInConflict(own, other), areInConflict(other, own)]).toEqual([isConflict, isConflict]);
 });
 

@@ -9,7 +9,8 @@ import type { VoterList } from '../../../../src/store/raft/member-list.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 
 const list = (voters: string, since = 0): VoterList => ({ since: asLogIndex(since), voters: voters.split(' ').map(asNodeId) });
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 const stops: (() => unknown)[] = [];
 
 afterEach(async () => {
@@ -87,7 +88,8 @@ describe('the member list in a handshake', () => {
   });
 
   it('keeps out a peer whose list contradicts, and both sides say so by name', async () => {
-    const [own, others] = [list('n1 n2 n3 n4'), list('n1 n2 n3')];
+    const own = list('n1 n2 n3 n4');
+    const others = list('n1 n2 n3');
     const { outcome, told, heard, warnings, logged, link } = await meet(n2, own, others);
     expect(logged).toMatchObject([{ peer: n2 }]);
     const reason =

@@ -83,7 +83,8 @@ it('does not blame the member for a handshake that arrives late', () => {
 
 it('remembers each acknowledgement, also when a new connection reports less', () => {
   const { disks, admitted } = connected();
-  const [term, index] = [asTerm(3), asLogIndex(25)];
+  const term = asTerm(3);
+  const index = asLogIndex(25);
   disks.received(admitted, {
     type: 'append-reply',
     from: N3,

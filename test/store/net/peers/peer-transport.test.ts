@@ -11,7 +11,8 @@ import type { RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { closedDoor } from '../../../support/closed-door.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 /** Waits for things that are told by callbacks, in whatever order they come. */
 class Happenings {
@@ -96,7 +97,8 @@ async function pair(): Promise<{ a: Member; b: Member; restart: () => Member }> 
   const address = (id: NodeId): { id: NodeId; url: string }[] => [{ id, url: urls.get(id) ?? '' }];
   const makeA = await member(n1, () => address(n2), urls);
   const makeB = await member(n2, () => address(n1), urls);
-  const [a, b] = [makeA(), makeB()];
+  const a = makeA();
+  const b = makeB();
   const opened = [a.told.next('open n2'), b.told.next('open n1')];
   a.transport.start();
   b.transport.start();
@@ -125,7 +127,8 @@ describe('two members', () => {
     const makeA = await member(n1, () => [address(n2)], urls);
     const makeB = await member(n2, () => [address(n1), absent], urls);
     const disks = { isHalted: false, headers: () => ({}), report: () => {} } as unknown as DiskGate;
-    const [a, b] = [makeA(), makeB(disks)];
+    const a = makeA();
+    const b = makeB(disks);
     a.transport.start();
     await a.told.next('open n2');
 
@@ -145,7 +148,8 @@ describe('two members', () => {
     const address = (id: NodeId): { id: NodeId; url: string }[] => [{ id, url: urls.get(id) ?? '' }];
     const makeA = await member(n1, () => address(n2), urls);
     const makeB = await member(n2, () => address(n1), urls);
-    const [a, b] = [makeA(), makeB()];
+    const a = makeA();
+    const b = makeB();
     const reached = [a.told.next('reached 1'), b.told.next('reached 1')];
     a.transport.start();
     await Promise.all(reached);
@@ -188,7 +192,8 @@ describe('two members', () => {
     b.transport.close();
     await lost;
     const revived = restart();
-    const [found, arrived] = [a.told.next('open n2'), revived.told.next('message')];
+    const found = a.told.next('open n2');
+    const arrived = revived.told.next('message');
     revived.transport.start();
     await found;
     a.transport.send(timeoutNow(n1, n2));
@@ -260,8 +265,10 @@ describe('members that change', () => {
   const membersAt = (...urls: readonly [NodeId, string][]): ReadonlyMap<NodeId, string> => new Map(urls);
 
   it('connect a node when it joins', async () => {
-    const [makeA, makeB] = [await member(n1, () => []), await member(n2, () => [])];
-    const [a, b] = [makeA(), makeB()];
+    const makeA = await member(n1, () => []);
+    const makeB = await member(n2, () => []);
+    const a = makeA();
+    const b = makeB();
     a.transport.start();
     b.transport.start();
     const members = membersAt([n1, a.node.url], [n2, b.node.url]);
@@ -295,7 +302,8 @@ describe('members that change', () => {
     const urls = new Map<NodeId, string>();
     const makeA = await member(n1, () => [{ id: n2, url: urls.get(n2) ?? '' }]);
     const makeB = await member(n2, () => [], urls);
-    const [a, b] = [makeA(), makeB()];
+    const a = makeA();
+    const b = makeB();
     const opened = a.told.next('open n2');
     a.transport.replaceMembers(membersAt([n2, await nowhere()]));
     a.transport.start();
@@ -306,7 +314,8 @@ describe('members that change', () => {
   it('let a removed node hear of it before its connections end', async () => {
     const { a, b } = await pair();
     a.transport.replaceMembers(membersAt([n1, a.node.url]));
-    const [arrived, lost] = [b.told.next('message'), b.told.next('closed n1')];
+    const arrived = b.told.next('message');
+    const lost = b.told.next('closed n1');
     a.transport.send(timeoutNow(n1, n2));
     await arrived;
     await lost;

@@ -155,7 +155,8 @@ describe('the admission of calls', () => {
 
   it('serves a quiet connection beside a flood, and one that asks while everything is stuck', () => {
     const world = new World({ maxWaitMs: 1e9 });
-    const [flood, quiet] = [new Connection(world), new Connection(world)];
+    const flood = new Connection(world);
+    const quiet = new Connection(world);
     for (let i = 0; i < 10; i += 1) {
       flood.send(100 * i, 100);
       world.turn();
@@ -284,7 +285,8 @@ describe('refusals', () => {
 
   it('do not count toward the duration of a turn', () => {
     const world = new World({ calls: [1_000, 1_000], turnFrames: 64, refusalShare: 1 });
-    const [busy, stuck] = [new Connection(world), new Connection(world)];
+    const busy = new Connection(world);
+    const stuck = new Connection(world);
     stuck.hasRoom = false;
     stuck.onRefusal = () => {
       world.now += 25;
@@ -320,7 +322,8 @@ describe('refusals', () => {
 describe('a closed connection', () => {
   it('drops its waiting frames, and counts started calls until they are answered', () => {
     const world = new World({ turnFrames: 1_000 });
-    const [gone, next] = [new Connection(world), new Connection(world)];
+    const gone = new Connection(world);
+    const next = new Connection(world);
     gone.send(0, 100);
     gone.queue.close();
     expect([world.controller.waitingFrames, world.controller.calls]).toEqual([0, 20]);

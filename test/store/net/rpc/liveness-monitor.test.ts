@@ -20,7 +20,8 @@ function watched(measures: boolean, leastMs?: () => number) {
   const socket = Object.assign(new EventEmitter(), { readyState: 1, OPEN: 1, ping: vi.fn() });
   const stream = new PassThrough();
   rememberConnectionFeatures(socket as unknown as WebSocket, stream, {});
-  const [onDead, onPart] = [vi.fn(), vi.fn()];
+  const onDead = vi.fn();
+  const onPart = vi.fn();
   const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead, onPart };
   const liveness = new LivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {

@@ -223,7 +223,8 @@ describe('overload', () => {
   it('pauses reading above the limit, and resumes at half of it', async () => {
     const { handler, release, called } = held();
     const node = await serve({ slow: handler, echo: (params) => params }, { inflightCalls: 4 });
-    const [client, other] = [await node.client(), await node.client()];
+    const client = await node.client();
+    const other = await node.client();
     const first = Array.from({ length: 5 }, () => client.request('slow', {}));
     // What was sent before this came back has been read, if it was read at all.
     await other.request('echo', {});
@@ -268,7 +269,8 @@ describe('overload', () => {
       systemClock,
     );
     const node = await serve({ slow: handler, echo: (params) => params }, {}, { admission });
-    const [flood, quiet] = [await node.client(), await node.client()];
+    const flood = await node.client();
+    const quiet = await node.client();
     const taken = Array.from({ length: 4 }, () => flood.request('slow', {}));
     // A frame is begun whole, and what is asked in one turn shares one.
     expect(await quiet.request('echo', { first: true })).toEqual({ first: true });

@@ -10,7 +10,8 @@ import { NodeCredentials } from '../../../../src/store/node/config/credentials.t
 import { createQuietLogger } from '../../../../src/store/node/log/quiet-log.ts';
 
 // Both have one name, as after `restore` into a folder of the same name.
-const [ours, theirs] = [await createCertificateAuthority('prod'), await createCertificateAuthority('prod')];
+const ours = await createCertificateAuthority('prod');
+const theirs = await createCertificateAuthority('prod');
 
 async function filesOf(signer: CertificateWithKey, ca: string): Promise<NodeCredentials['current']> {
   const { certificate: cert, key } = await issueNodeCertificate(signer, 'n1', '127.0.0.1');
@@ -31,7 +32,8 @@ describe('certificates that are read again', () => {
     ["another cluster's node.crt", theirs, ours.certificate, /not signed by an authority/],
   ])('are refused with %s', async (_, signer, ca, message) => {
     const credentials = await started();
-    const [before, files] = [credentials.current, await filesOf(signer, ca)];
+    const before = credentials.current;
+    const files = await filesOf(signer, ca);
     expect(() => credentials.replace(files)).toThrow(message);
     expect(credentials.current).toBe(before);
   });

@@ -24,7 +24,8 @@ import { FileWatch } from '../../../../src/store/node/data/file-watch.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
 import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
 
-const [term, time] = [asTerm(1), asWallClockTime(1)];
+const term = asTerm(1);
+const time = asWallClockTime(1);
 
 async function open() {
   const root = mkdtempSync(join(tmpdir(), 'raftkv-watch-'));

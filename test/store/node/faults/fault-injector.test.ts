@@ -6,7 +6,8 @@ import { NodeFaultInjector } from '../../../../src/store/node/faults/fault-injec
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import { FakeClock } from '../../fault/fake-clock.ts';
 
-const [n1, n2] = [asNodeId('n1'), asNodeId('n2')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
 
 function faultsOf(enabled: boolean) {
   const clock = new FakeClock();

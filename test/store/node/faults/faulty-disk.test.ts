@@ -61,7 +61,8 @@ describe('a disk with faults', () => {
   it('delays changes and syncs, but not reads, while it is slow', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, slowMs: [20, 80] }]);
-    const [write, read] = [bench.write('abc'), bench.outcome((done) => bench.disk.read('/log', (...[error]) => done(error)))];
+    const write = bench.write('abc');
+    const read = bench.outcome((done) => bench.disk.read('/log', (...[error]) => done(error)));
     expect([write(), read()]).toEqual(['waits', 'ok']);
     bench.clock.pass(19);
     expect(write()).toBe('waits');
@@ -72,7 +73,8 @@ describe('a disk with faults', () => {
   it('neither starts nor completes operations while it hangs', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, hang: true }]);
-    const [write, sync] = [bench.write('abc'), bench.sync()];
+    const write = bench.write('abc');
+    const sync = bench.sync();
     bench.clock.pass(60_000);
     expect([write(), sync(), bench.memory.peek('/log').length]).toEqual(['waits', 'waits', 0]);
     bench.disk.set([{ ...HEALTHY, slowMs: [5, 5] }]);

@@ -15,7 +15,8 @@ let data = '';
 let path = '';
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'raftkv-operations-'));
-  [data, path] = [join(folder, 'data'), join(folder, 'operations.log')];
+  data = join(folder, 'data');
+  path = join(folder, 'operations.log');
   mkdirSync(join(data, 'wal'), { recursive: true });
   writeFileSync(join(data, 'meta-a'), 'meta');
   writeFileSync(join(data, 'wal/1'), Buffer.from('log\0\0\0'));

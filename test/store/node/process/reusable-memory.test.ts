@@ -18,7 +18,8 @@ it.each([
   [3_700, 4_000, 50],
   [3_850, 4_000, 0],
 ])('counts freed buffers only while a process of %d MiB keeps a margin below %d MiB', (used, limit, free) => {
-  const [memory, mib] = [new ReusableMemory(), 2 ** 20];
+  const memory = new ReusableMemory();
+  const mib = 2 ** 20;
   memory.measure(used * mib, 100 * mib, limit * mib);
   expect(memory.measure(used * mib, 50 * mib, limit * mib)).toBe(free * mib);
 });

@@ -7,7 +7,8 @@ import { LazyMetrics } from '../../../../src/store/node/report/lazy-metrics.ts';
 it('counts each write of a batch under its own method', async () => {
   const lazy = new LazyMetrics(() => expect.fail('the status is not needed'));
   const metrics = await lazy.load();
-  const [observed, failed] = [vi.spyOn(metrics, 'observeRequest'), vi.spyOn(metrics, 'countRequestError')];
+  const observed = vi.spyOn(metrics, 'observeRequest');
+  const failed = vi.spyOn(metrics, 'countRequestError');
   const responses = [{ result: {} }, { error: buildRpcErrorResponse(null, 'OVERLOADED').error }];
   const handler = lazy.measure(new Map([['kv.batch', async () => ({ responses })]])).get('kv.batch');
   await handler?.({ writes: [{ method: 'kv.put' }, { method: 'kv.delete' }] }, {} as RpcCallContext);

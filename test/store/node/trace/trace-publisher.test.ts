@@ -135,7 +135,8 @@ describe('the trace of a real node', () => {
 
   it('gives a slow subscriber only elections, and disconnects a stuck one', () => {
     const { subscribe, send, flush } = setUp();
-    const [slow, stuck] = [subscribe(true), subscribe(true)];
+    const slow = subscribe(true);
+    const stuck = subscribe(true);
     slow.bufferedBytes = 1e6;
     stuck.bufferedBytes = 1e7;
     send(piece);

@@ -41,7 +41,8 @@ describe('log', () => {
   it('two logs that agree up to some place find it in few rounds, never below it (Raft §5.3)', () => {
     fc.assert(
       fc.property(risingTerms, risingTerms, (ours, theirs) => {
-        const [leader, follower] = [new RaftLog(entriesOf(ours)), new RaftLog(entriesOf(theirs))];
+        const leader = new RaftLog(entriesOf(ours));
+        const follower = new RaftLog(entriesOf(theirs));
         let agreed = 0;
         while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed]) agreed += 1;
         let previous = leader.last;
@@ -124,7 +125,8 @@ describe('packed entries', () => {
   it('are the same when their texts come as bytes', () => {
     fc.assert(
       fc.property(fc.array(contents, { maxLength: 8 }), fc.nat(9), (all, gap) => {
-        const [asText, asBytes] = [new PackedEntries(), new PackedEntries()];
+        const asText = new PackedEntries();
+        const asBytes = new PackedEntries();
         for (const { data: text, kind, time, more } of all) {
           const data = text.toWellFormed();
           const head = { term: asTerm(more), time: asWallClockTime(time), kind };
@@ -171,7 +173,8 @@ describe('a log that begins packed', () => {
     fc.assert(
       fc.property(risingTerms, fc.nat(30), (terms, at) => {
         const entries = entriesOf(terms, 'text');
-        const [packed, plain] = [new RaftLog(packedFrom(entries)), new RaftLog(entries)];
+        const packed = new RaftLog(packedFrom(entries));
+        const plain = new RaftLog(entries);
         const index = asLogIndex(at);
         expect([packed.last.term, packed.lastIndex, packed.entry(index)]).toEqual([
           plain.last.term,
@@ -248,7 +251,8 @@ describe('a log that is packed on the way', () => {
     );
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 80 }), fc.nat(40), fc.nat(12), fc.nat(60), (all, from, count, bytes) => {
-        const [packed, plain] = [new RaftLog([]), new RaftLog([])];
+        const packed = new RaftLog([]);
+        const plain = new RaftLog([]);
         for (const step of all) {
           const { offset } = plain;
           applyToBoth(step, packed, plain);

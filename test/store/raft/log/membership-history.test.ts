@@ -61,7 +61,8 @@ describe('membership', () => {
 });
 
 describe('the history of configurations', () => {
-  const [A, B] = [asNodeId('a'), asNodeId('b')];
+  const A = asNodeId('a');
+  const B = asNodeId('b');
   const entries = [entry(3, JSON.stringify(configuration('a', 'b'))), entry(5, JSON.stringify(configuration('b')))];
   const history = (): MembershipHistory => new MembershipHistory(configuration('a'), entries);
 

@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
 import { isOutgrown, judgePeer } from '../../../../src/store/raft/members/admission.ts';
 
-const [n1, n2, n3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')];
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
 const list = (since: number, voters = [n1, n2]) => ({ since: asLogIndex(since), voters });
 
 it('admits an unknown node only if it knows a newer configuration and can be answered', () => {

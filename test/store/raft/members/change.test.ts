@@ -3,7 +3,9 @@ import { asNodeId } from '../../../../src/base/brand.ts';
 import { computeNextMembership, leaveJoint } from '../../../../src/store/raft/members/change.ts';
 import { ids, membersOf } from '../../../support/configurations.ts';
 
-const [A, X, Z] = [asNodeId('a'), asNodeId('x'), asNodeId('z')];
+const A = asNodeId('a');
+const X = asNodeId('x');
+const Z = asNodeId('z');
 const current = { ...membersOf('ab', '', 'xy'), joining: ids('xy'), addresses: { a: 'A', b: 'B', x: 'X', y: 'Y' } };
 
 describe('the next configuration', () => {

@@ -5,7 +5,9 @@ import { MEMBER_CHANGE_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE } from '../../../
 import type { MemberHello, RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { CoreCluster, ELECTION_MS } from '../../../support/core-cluster.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 
 /** Three cores, of which `n3` says in its hellos what `hellosOfN3` makes of them; `n1` leads. */
 class MixedCluster {

@@ -242,7 +242,8 @@ describe('a change of the members', () => {
 });
 
 describe('a node with an empty disk that hears of a change which is never committed', () => {
-  const [N6, N7] = [asNodeId('n6'), asNodeId('n7')];
+  const N6 = asNodeId('n6');
+  const N7 = asNodeId('n7');
 
   /** Only `n1` has the change, after `entries` other entries. It exchanges nothing but hellos. `n2` leads. */
   function abandoned(entries: number, change: MembershipChange): Members {

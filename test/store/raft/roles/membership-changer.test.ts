@@ -101,7 +101,8 @@ describe('a leader that changes the members', () => {
     const b = { matchIndex: 3 };
     const { ask, state } = leader(membersOf('abc'), { b });
     expect(ask(change('remove', 'c'))).toBe('not-yet');
-    [b.matchIndex, state.commitIndex] = [50, 90];
+    b.matchIndex = 50;
+    state.commitIndex = 90;
     expect(ask(change('remove', 'c'), 700)).toBe('ok');
   });
 

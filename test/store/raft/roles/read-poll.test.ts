@@ -3,7 +3,11 @@ import { asMillis, asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import { ReadPoll } from '../../../../src/store/raft/roles/read-poll.ts';
 import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 
-const [n1, n2, n3, n4, n5] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3'), asNodeId('n4'), asNodeId('n5')] as const;
+const n1 = asNodeId('n1');
+const n2 = asNodeId('n2');
+const n3 = asNodeId('n3');
+const n4 = asNodeId('n4');
+const n5 = asNodeId('n5');
 const at = asMillis;
 const three: MembershipConfiguration = { voters: [n1, n2, n3], outgoing: [], learners: [] };
 const five: MembershipConfiguration = { voters: [n1, n2, n3, n4, n5], outgoing: [], learners: [] };

@@ -4,7 +4,9 @@ import { LIMITS } from '../../../../src/base/limits.ts';
 import type { AppendRequest } from '../../../../src/store/raft/messages.ts';
 import { CoreCluster } from '../../../support/core-cluster.ts';
 
-const [N1, N2, N3] = [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')] as const;
+const N1 = asNodeId('n1');
+const N2 = asNodeId('n2');
+const N3 = asNodeId('n3');
 const { busyWrites, sendDelayMs } = LIMITS;
 
 /** `n1` leads. Messages take no time. */

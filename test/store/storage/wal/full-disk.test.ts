@@ -18,7 +18,9 @@ import { CLUSTER, DIR, NODE, openOn } from '../../../support/log-world.ts';
 
 const LIMITS = { segmentBytes: 6_000, aheadBytes: 2_048 };
 /** A small entry may use the room that the log keeps for deletes. A large one needs more than one extension of the file. */
-const [SMALL, MEDIUM, LARGE] = [10, 1_400, 5_000];
+const SMALL = 10;
+const MEDIUM = 1_400;
+const LARGE = 5_000;
 const MAX_RETRIES = 100;
 
 /** Whether an operation fails. `count` is the number of operations since `first`, which always does. */

@@ -75,7 +75,8 @@ describe('the write-ahead log', () => {
     });
     disk.run();
     const log = `${DIR}/wal/00000001.log`;
-    const [a, b] = [`${DIR}/meta-a`, `${DIR}/meta-b`];
+    const a = `${DIR}/meta-a`;
+    const b = `${DIR}/meta-b`;
     expect(disk.trace.slice(0, 6)).toEqual([`write ${a}`, `sync ${a}`, `write ${b}`, `sync ${b}`, `write ${log}`, `sync ${log}`]);
     expect(answered).toBe(true);
   });
@@ -300,7 +301,8 @@ describe('a full disk', () => {
     let room = 0;
     disk.fault = (operation, _path, grows) =>
       operation === 'write' && grows && room-- <= 0 ? createSimFileSystemError('ENOSPC') : null;
-    let [stored, isRefused] = [0, false];
+    let stored = 0;
+    let isRefused = false;
     const append = (): void =>
       store.append({ hardState: null, entries: [entry(stored + 1, '')], commit: asLogIndex(0) }, (_, lacksRoom = false) => {
         isRefused = lacksRoom;

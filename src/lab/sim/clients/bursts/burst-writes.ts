@@ -22,7 +22,8 @@ export function drawBurst(name: string, random: RandomSource): readonly BurstWri
   const first = random.integer(0, KEYS.length - 2);
   const drawKey = (): string => BURST_PREFIX + (first + random.integer(0, 3));
   return Array.from({ length: random.integer(3, 8) }, (_, at): BurstWrite => {
-    const [key, value] = [drawKey(), `${name}.${at}`];
+    const key = drawKey();
+    const value = `${name}.${at}`;
     if (random.next() < transactionShare) return drawTransaction(key, drawKey(), value, random);
     return drawPlainWrite(key, value, random.next() < 0.7);
   });
@@ -45,7 +46,8 @@ function drawTransaction(key: string, compared: string, name: string, random: Ra
     const exists = { key: compared, target: 'version', result: 'greater', operand: 0 } as const;
     return { action: createTransactionAction(putEach([key]), [exists]), changes: [key], reads: [compared] };
   }
-  const [start, end] = [BURST_PREFIX + random.integer(0, 3), BURST_PREFIX + random.integer(5, KEYS.length + 1)];
+  const start = BURST_PREFIX + random.integer(0, 3);
+  const end = BURST_PREFIX + random.integer(5, KEYS.length + 1);
   const changes = KEYS.filter((each) => each >= start && each < end);
   return {
     action: createTransactionAction(kind < 0.65 ? putEach(changes) : [{ type: 'delete', start, end }]),

@@ -131,7 +131,9 @@ export const SIM_DISK_FAULTS = {
         (['log', 'log', 'log', 'vote', 'mark', 'snapshot', 'snapshot', 'history', 'small', 'small'] as const)[
           random.integer(0, 10)
         ] ?? 'log';
-      const [place, bit, downMs] = [random.next(), random.integer(0, 8), draw.ms(20, 1_000)];
+      const place = random.next();
+      const bit = random.integer(0, 8);
+      const downMs = draw.ms(20, 1_000);
       return { node, file, place, bit, downMs: downMs % 3 === 0 ? null : downMs };
     },
     inject: (node, { file, place, bit, downMs }, { cluster, later, note }) => {

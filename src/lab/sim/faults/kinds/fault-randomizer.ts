@@ -56,7 +56,8 @@ export class FaultRandomizer {
     const ids = [...this.nodes];
     for (let i = ids.length - 1; i > 0; i -= 1) {
       const other = random.integer(0, i + 1);
-      const [a, b] = [ids[i], ids[other]];
+      const a = ids[i];
+      const b = ids[other];
       if (a !== undefined && b !== undefined) [ids[i], ids[other]] = [b, a];
     }
     return ids;

@@ -65,7 +65,8 @@ export async function checkRevert(
     applied.flatMap(({ batch }) => batch),
   );
   if (problem !== null) return { problem };
-  const [to, until] = [(applied[0]?.revision ?? 0) - 1, lastRevisionOf(outcome)];
+  const to = (applied[0]?.revision ?? 0) - 1;
+  const until = lastRevisionOf(outcome);
   const hasOnlyOwnWrites = async (): Promise<boolean> => {
     const changed = await listChangedKeys(context.driver.kv, scope, [to, until], inquiryOptions(options));
     const own = new Map(applied.flatMap(({ keys, revision }) => keys.map(({ key, exists }) => [key, exists ? revision : 0])));

@@ -112,7 +112,8 @@ export async function findApplied(kv: KvClient, { batch, after }: SentBatch, opt
 /** A binary search of the revisions in (after, newest]. A compacted revision counts as too early. */
 async function findFirst(after: number, newest: number, holds: (revision: number) => Promise<boolean>): Promise<number | null> {
   if (newest <= after || !(await holds(newest))) return null;
-  let [low, high] = [after, newest];
+  let low = after;
+  let high = newest;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (await holds(middle).catch((error: unknown) => (isCompacted(error) ? false : Promise.reject(error)))) high = middle;

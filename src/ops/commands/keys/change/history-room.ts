@@ -22,7 +22,8 @@ async function readHistoryLength(driver: ClusterDriver): Promise<number> {
 /** Says why the changes could not be taken back; null if they could. The history never counts more units than a text has bytes. */
 export async function findRevertProblem(driver: ClusterDriver, changes: Batch): Promise<string | null> {
   const count = sumOf(changes, ({ range, keyCount, steps }) => (range ? keyCount : steps.length));
-  const [replaced, written] = [sumOf(changes, ({ replacedBytes }) => replacedBytes), sumOf(changes, writtenBytesOf)];
+  const replaced = sumOf(changes, ({ replacedBytes }) => replacedBytes);
+  const written = sumOf(changes, writtenBytesOf);
   const size = `${formatCountWithNoun(count, 'change')} of ${formatByteSize(replaced + written)}`;
   const limits = driver.dialect?.keepsWholeHistory ? null : historyLimitsFor(await readHistoryLength(driver));
   if (limits !== null && (count > limits.changes || replaced + written > limits.units))

@@ -148,7 +148,8 @@ export async function planRangeDelete(
   options: CallOptions,
 ): Promise<Plan> {
   const partFrom = (key: string) => ({ key, leases: [] as number[], keyCount: 0, replacedBytes: 0 });
-  let [part, revision] = [partFrom(toKeyBounds(range).start), 0];
+  let part = partFrom(toKeyBounds(range).start);
+  let revision = 0;
   const parts = [part];
   const query = { ...range, keysOnly: reads === 'keys', countOnly: reads === 'count' };
   for await (const page of reads === 'nothing' ? [] : readRangePages(kv, query, options, undefined, false)) {
@@ -194,7 +195,8 @@ export async function planCopy({ kv, dialect }: ClusterDriver, request: CopyRequ
     spend(source);
     moves.push({ source, from, target: newName(from) + source.key.slice(from.name.length) });
   });
-  const [sources, targets] = [new Set(moves.map(({ source }) => source.key)), new Set<string>()];
+  const sources = new Set(moves.map(({ source }) => source.key));
+  const targets = new Set<string>();
   for (const { target } of moves) {
     const name = quoteConsoleShellWord(target);
     const problem = dialect?.hasByteKeys && target !== '' ? null : findKeyProblem(target);
@@ -205,7 +207,9 @@ export async function planCopy({ kv, dialect }: ClusterDriver, request: CopyRequ
   }
   const existing = await readKeys(kv, [...targets], { ...options, revision }, createPlanBudget());
   const changes = moves.flatMap(({ source, from, target }): Batch => {
-    const [put, deletion, old] = [putStep(target, source, dropsLeases), deletionOf(source, from), existing.get(target)];
+    const put = putStep(target, source, dropsLeases);
+    const deletion = deletionOf(source, from);
+    const old = existing.get(target);
     if (resumes !== null && verb === 'copy' && isResultOf(put, old)) return [];
     const change = {
       ...deletion,
@@ -223,14 +227,16 @@ export async function planCopy({ kv, dialect }: ClusterDriver, request: CopyRequ
 /** Each batch fits into one transaction, here and on an etcd with its default limits. */
 export function splitIntoBatches(changes: Batch): readonly Batch[] {
   const batches: PlannedChange[][] = [];
-  let [comparisons, bytes] = [Number.POSITIVE_INFINITY, 0];
+  let comparisons = Number.POSITIVE_INFINITY;
+  let bytes = 0;
   for (const change of changes) {
     const ownBytes = writtenBytesOf(change) + sumOf(change.expected, ({ key }) => 2 * Buffer.byteLength(key));
     comparisons += change.expected.length;
     bytes += ownBytes;
     if (change.range !== undefined || comparisons > LIMITS.transactionComparisons || bytes > LIMITS.valueBytes) {
       batches.push([]);
-      [comparisons, bytes] = [change.expected.length, ownBytes];
+      comparisons = change.expected.length;
+      bytes = ownBytes;
     }
     batches.at(-1)?.push(change);
   }

@@ -21,9 +21,12 @@ export function planPrune(
   const selection = { name: prefix, isPrefix: true };
   return retryReadWhenCompacted(async () => {
     const spend = createPlanBudget('import the file without --prune first, or prune smaller prefixes');
-    const [puts, deletions, leased] = [[] as PlannedChange[], [] as PlannedChange[], [] as PrunePlan['leased'][number][]];
+    const puts = [] as PlannedChange[];
+    const deletions = [] as PlannedChange[];
+    const leased = [] as PrunePlan['leased'][number][];
     const missing = new Set(records.keys());
-    let [revision, unchanged] = [0, 0];
+    let revision = 0;
+    let unchanged = 0;
     const compare = (stored: KeyValue): void => {
       const { key } = stored;
       const value = records.get(key);

@@ -167,7 +167,9 @@ export async function planWrites(
   const expired = await findExpiredLeases(kv, writes, options);
   const stepOf = ({ key, before }: PastWrite): Step =>
     before ? putStep(key, before, dropsLeases && expired.has(before.lease)) : { delete: key };
-  const [kept, alreadyReverted, open] = [new Map<string, KeptKey['reason']>(), [] as PastWrite[], new Map<string, PastWrite>()];
+  const kept = new Map<string, KeptKey['reason']>();
+  const alreadyReverted = [] as PastWrite[];
+  const open = new Map<string, PastWrite>();
   for (const write of writes) {
     const { key, before, expected } = write;
     const modRevision = current.get(key)?.modRevision ?? 0;

@@ -61,7 +61,8 @@ export async function readKeys(
   if (options.revision === 0) return found;
   const wanted = new Set(keys);
   const read = async (names: readonly string[]): Promise<void> => {
-    const [start, last] = [names[0], names.at(-1)];
+    const start = names[0];
+    const last = names.at(-1);
     if (start === undefined || last === undefined) return;
     const query = { start, end: smallestKeyAfter(last), limit: names.length, keysOnly: keep === 'keys' };
     const page = await kv.range(query, options).catch((error: unknown) => {

@@ -84,7 +84,8 @@ export function describeLeases({ verb, dropsLeases }: Plan, changes: Batch): rea
 /** Says how far a run got, and why it stopped. */
 export function describeProgress(run: Run): string {
   const { plan, applied, pending, stop } = run;
-  const [done, verb] = [countDone(run), PAST_VERBS[plan.verb]];
+  const done = countDone(run);
+  const verb = PAST_VERBS[plan.verb];
   const nameOf = (change: Batch[number] | undefined): string => quoteConsoleShellWord(change?.key ?? '');
   const last = applied.at(-1)?.batch.at(-1);
   const hasNames = plan.changes[0]?.range === undefined;

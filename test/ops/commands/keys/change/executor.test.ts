@@ -49,7 +49,8 @@ function expectCount({ text, writes }: Typed, writesPerKey: number): void {
 
 function expectTrueReasons(world: World, { writes, oldNames }: Change, reasons: ReadonlyMap<string, KeptKey['reason']>): void {
   for (const [key, { before, after }] of writes) {
-    const [now, oldName] = [world.keys.get(key), oldNames.get(key) ?? ''];
+    const now = world.keys.get(key);
+    const oldName = oldNames.get(key) ?? '';
     if (isSame(now, before) || world.touched.has(key) || world.touched.has(oldName)) continue;
     const holds = {
       written: now !== undefined && now !== after,
@@ -92,19 +93,20 @@ async function takeBack(world: World, first: string, change: Change, hasFaults: 
 
 /** Chooses a command, and creates keys for it if there are none. Null if the store is too large for a copy. */
 async function planChange(world: World, random: RandomSource): Promise<Plan | null> {
-  const [verb, from] = [pick(random, ['del', 'copy', 'rename', 'rename']), pick(random, PREFIXES)];
-  const [to, dropsLeases] = [
-    pick(
-      random,
-      PREFIXES.filter((prefix) => prefix !== from),
-    ),
-    random.next() < 0.3,
-  ];
+  const verb = pick(random, ['del', 'copy', 'rename', 'rename']);
+  const from = pick(random, PREFIXES);
+  const to = pick(
+    random,
+    PREFIXES.filter((prefix) => prefix !== from),
+  );
+  const dropsLeases = random.next() < 0.3;
   const listSources = () => [...world.keys].filter(([key]) => key.startsWith(from));
   if (listSources().length === 0) await world.fill(from, pick(random, [1, 5, 70, 140]));
   if (verb === 'copy' && world.keys.size > HISTORY) return null;
-  const [intended, sources] = [new Map(world.keys), listSources()];
-  const [newName, oldName] = [(key: string) => to + key.slice(from.length), (key: string) => from + key.slice(to.length)];
+  const intended = new Map(world.keys);
+  const sources = listSources();
+  const newName = (key: string) => to + key.slice(from.length);
+  const oldName = (key: string) => from + key.slice(to.length);
   for (const [key, { value, lease }] of sources) {
     if (verb !== 'copy') intended.delete(key);
     if (verb !== 'del') intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
@@ -138,15 +140,18 @@ async function changeKeys(world: World, random: RandomSource, changes: Map<numbe
   const plan = await planChange(world, random);
   if (plan === null) return;
   world.touched.clear();
-  for (let [line, isFirst] = [plan.line, true]; ; isFirst = false) {
-    const [startedAt, journal] = [world.changeCount, world.journal];
+  let { line } = plan;
+  for (let isFirst = true; ; isFirst = false) {
+    const startedAt = world.changeCount;
+    const journal = world.journal;
     const typed = await world.type(line, isFirst);
     const { writes } = typed;
     const change = changeOf(plan, typed, startedAt);
     if (world.journal !== journal) changes.set(world.journal.at(-1)?.id ?? 0, change);
     if (isFirst) expectTruePreview(plan, typed);
     expectTrueResult(plan, line, typed);
-    const [finish, revert] = [adviceIn(typed, 'To finish'), adviceIn(typed, 'To take it back')];
+    const finish = adviceIn(typed, 'To finish');
+    const revert = adviceIn(typed, 'To take it back');
     const isComplete = finish === undefined && (!isFirst || writes.size > 0);
     if (isComplete) expectKeys(world, plan.intended, (key) => world.touched.has(key) || world.touched.has(plan.oldName(key)));
     if (revert !== undefined) expect(world.changeCount - startedAt - world.touched.size).toBeLessThanOrEqual(HISTORY);
